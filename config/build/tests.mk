@@ -102,7 +102,7 @@ drills: release test-deps $(NODE_CLIENTS) $(REDIS)
 ## floods: flood a server that has 256 MiB, one dimension at a time (needs a memory cgroup); BELFRY=path tests that program
 .PHONY: floods
 floods: $(if $(BELFRY),,release)
-	@BELFRY=$(or $(BELFRY),build/release/belfry) python3 tests/e2e/run.py floods_test
+	@BELFRY=$(or $(BELFRY),build/release/belfry) python3 tests/e2e/run.py floods_test body_floods_test
 
 ## torture: three nodes in network namespaces (as root) while nodes die, links are cut and disks fill up; S=seconds
 .PHONY: torture

@@ -4,6 +4,7 @@
 #include "base/control_group.h"
 #include "base/file.h"
 #include "base/memory_ceiling.h"
+#include "base/request_budget.h"
 #include "http/server.h"
 #include "query/result_cache.h"
 
@@ -83,6 +84,7 @@ void shed_load_below(uint64_t memory_bytes) {
     constexpr uint64_t BYTES_PER_ARENA = 128ULL << 20;  // memory that is free in one arena is of no use to the others
     if (memory_bytes <= SMALL_BYTES)
         ::mallopt(M_ARENA_MAX, static_cast<int>(std::max<uint64_t>(memory_bytes / BYTES_PER_ARENA, 1)));
+    set_request_budget(memory_bytes / 3);
     // For code, socket buffers, flushes, compactions and what admitted work has yet to allocate.
     const uint64_t reserve_bytes = std::min(memory_bytes / 3, (64 << 20) + memory_bytes / 16);
     set_memory_ceiling(

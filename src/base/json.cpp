@@ -3,6 +3,7 @@
 #include "base/json_fast_parser.h"
 #include "base/json_plain.h"
 #include "base/number.h"
+#include "base/request_budget.h"
 #include "base/utf8.h"
 
 #include <nlohmann/json.hpp>
@@ -11,6 +12,9 @@ namespace belfry {
 namespace {
 
 constexpr int DEPTH_MAX = 64;  // deeper nesting is an attack on the parser's stack, not a document
+// Shorter texts take at most a MiB, and include the stored documents that a handler must always be able to read.
+constexpr size_t METERED_JSON_BYTES = 16 << 10;
+constexpr uint64_t JSON_NODE_BYTES = 64;
 
 /// Where and why, without the library's names: `line 3, column 9: unexpected '}'; expected a text in quotes`.
 std::string cause_of(std::string_view text, size_t byte, std::string_view said) {
@@ -150,10 +154,12 @@ Result<JsonView> JsonView::parse(std::string_view text) {
         view.node_ = view.document_.get();
         return view;
     };
-    if (nlohmann::json document; JsonFastParser<nlohmann::json>::parse(text, DEPTH_MAX, document))
+    const bool is_metered = text.size() > METERED_JSON_BYTES;
+    if (nlohmann::json document; JsonFastParser<nlohmann::json>::parse(text, DEPTH_MAX, is_metered, document))
         return view_of(std::move(document));
     // The depth is checked by hand: the library's parser is not recursive, but its destructor and dump are.
     int depth = 0;
+    uint64_t nodes = 0;
     bool in_string = false;
     for (size_t i = 0; i < text.size(); i++) {
         const char c = text[i];
@@ -164,12 +170,16 @@ Result<JsonView> JsonView::parse(std::string_view text) {
                 in_string = false;
         } else if (c == '"') {
             in_string = true;
+        } else if (c == ',' || c == ':') {
+            nodes++;
         } else if (c == '{' || c == '[') {
+            nodes++;
             if (++depth > DEPTH_MAX) return make_error(Code::invalid, "JSON nested deeper than {}", DEPTH_MAX);
         } else if (c == '}' || c == ']') {
             depth--;
         }
     }
+    if (is_metered) TRY(check_request_memory(nodes * JSON_NODE_BYTES + 2 * text.size()));
     try {
         return view_of(nlohmann::json::parse(text));
     } catch (const nlohmann::json::parse_error& e) {

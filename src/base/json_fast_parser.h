@@ -1,6 +1,7 @@
 #pragma once
 
 #include "base/json_plain.h"
+#include "base/request_budget.h"
 
 #include <charconv>
 #include <cstdint>
@@ -14,8 +15,10 @@ namespace belfry {
 template <typename Json>
 class JsonFastParser {
   public:
-    [[nodiscard]] static bool parse(std::string_view text, int depth_max, Json& out) {
+    /// With `is_metered`, it also declines once the request has exceeded its memory budget.
+    [[nodiscard]] static bool parse(std::string_view text, int depth_max, bool is_metered, Json& out) {
         JsonFastParser parser;
+        parser.is_metered_ = is_metered;
         parser.rest_ = text;
         if (!parser.read_value(depth_max, out)) return false;
         parser.skip_whitespace();
@@ -47,6 +50,7 @@ class JsonFastParser {
     }
 
     bool read_value(int depth_left, Json& out) {
+        if (is_metered_ && !has_request_memory()) return false;
         if (take_token("\"")) return read_string((out = std::string()).template get_ref<std::string&>());
         if (take("{")) return depth_left > 0 && read_object(depth_left - 1, out);
         if (take("[")) return depth_left > 0 && read_array(depth_left - 1, out);
@@ -130,6 +134,7 @@ class JsonFastParser {
     }
 
     std::string_view rest_;
+    bool is_metered_ = false;
 };
 
 }  // namespace belfry

@@ -3,6 +3,7 @@
 
 #include "base/json.h"
 #include "base/number.h"
+#include "base/request_budget.h"
 #include "base/utf8.h"
 
 #include <yaml.h>
@@ -27,12 +28,20 @@ bool is_null_word(std::string_view text) {
     return text.empty() || text == "~" || text == "null" || text == "Null" || text == "NULL";
 }
 
+constexpr size_t ALIASED_BYTES_MAX = 16 << 20;
+
+/// What aliases add to all documents of a text.
+struct AliasExpansion {
+    size_t nodes = 0;
+    size_t bytes = 0;
+};
+
 }  // namespace
 
 /// Puts the nodes of one document together.
 class YamlTreeBuilder {
   public:
-    explicit YamlTreeBuilder(const YamlLimits& limits) : limits_(limits) {}
+    YamlTreeBuilder(const YamlLimits& limits, AliasExpansion& aliased) : limits_(limits), aliased_(aliased) {}
 
     /// Anything between the begin and the end of a document.
     [[nodiscard]] Status take_event(const yaml_event_t& event) {
@@ -57,6 +66,7 @@ class YamlTreeBuilder {
         YamlNode node;
         size_t weight = 1;
         size_t height = 1;
+        size_t bytes = 0;  // of the scalars that a reader meets
     };
     struct Open {
         YamlNode node;
@@ -64,6 +74,7 @@ class YamlTreeBuilder {
         std::vector<Weighed> children;  // of a map: key, value, key, value
         size_t weight = 1;
         size_t height = 0;  // of the highest child
+        size_t bytes = 0;
     };
 
     Status scalar(const yaml_event_t& event, int line) {
@@ -76,14 +87,29 @@ class YamlTreeBuilder {
             node.text_.clear();
         else
             node.kind_ = YamlNode::Kind::scalar;
-        return add({std::move(node)}, view_of(scalar.anchor));
+        return add({.node = std::move(node), .bytes = scalar.length}, view_of(scalar.anchor));
     }
 
     Status alias(std::string_view name, int line) {
-        if (const auto found = anchors_.find(std::string(name)); found != anchors_.end()) return add(found->second, "");
+        if (const auto found = anchors_.find(std::string(name)); found != anchors_.end())
+            return expand(found->second, line);
         for (const Open& node : open_)
             if (node.anchor == name) return refusal(Code::invalid, line, "an alias within its own anchor");
         return refusal(Code::invalid, line, "an alias (*name) without an anchor (&name) above");
+    }
+
+    Status expand(const Weighed& anchored, int line) {
+        aliased_.nodes += anchored.weight;
+        aliased_.bytes += anchored.bytes;
+        if (aliased_.nodes > limits_.nodes_max) return too_many_values(line);
+        if (aliased_.bytes > ALIASED_BYTES_MAX)
+            return refusal(Code::exhausted, line, "aliases expand to more than {} MiB", ALIASED_BYTES_MAX >> 20);
+        return add(anchored, "");
+    }
+
+    [[nodiscard]] Error too_many_values(int line) const {
+        return refusal(Code::exhausted, line, "more than {} values (aliases count as often as used)",
+                       limits_.nodes_max);
     }
 
     Status open(YamlNode::Kind kind, int line, std::string_view anchor) {
@@ -109,7 +135,7 @@ class YamlTreeBuilder {
                 elements.push_back(std::move(child.node));
             done.node.elements_ = std::make_shared<const std::vector<YamlNode>>(std::move(elements));
         }
-        return add({std::move(done.node), done.weight, done.height + 1}, done.anchor);
+        return add({std::move(done.node), done.weight, done.height + 1, done.bytes}, done.anchor);
     }
 
     Status add(Weighed child, std::string_view anchor) {
@@ -121,11 +147,10 @@ class YamlTreeBuilder {
         }
         Open& parent = open_.back();
         parent.weight += child.weight;
+        parent.bytes += child.bytes;
         parent.height = std::max(parent.height, child.height);
         // What is open grows with the text; what an alias adds is checked before it can be multiplied.
-        if (parent.weight > limits_.nodes_max)
-            return refusal(Code::exhausted, line, "more than {} values (aliases count as often as used)",
-                           limits_.nodes_max);
+        if (parent.weight > limits_.nodes_max) return too_many_values(line);
         if (open_.size() + child.height > static_cast<size_t>(limits_.depth_max) + 1)
             return refusal(Code::exhausted, line, "nested deeper than {} levels", limits_.depth_max);
         parent.children.push_back(std::move(child));
@@ -177,6 +202,7 @@ class YamlTreeBuilder {
     }
 
     const YamlLimits& limits_;
+    AliasExpansion& aliased_;
     std::vector<Open> open_;
     std::unordered_map<std::string, Weighed> anchors_;
     YamlNode root_;
@@ -370,8 +396,10 @@ Result<std::vector<YamlNode>> parse_yaml(std::string_view text, const YamlLimits
     std::vector<YamlNode> documents;
     const std::string joined = join_surrogates(text);
     Parser parser(joined);
+    AliasExpansion aliased;
     std::optional<YamlTreeBuilder> builder;
     while (true) {
+        if (!has_request_memory()) TRY(check_request_memory());
         Event event;
         if (yaml_parser_parse(&parser.raw, &event.raw) == 0) {
             const std::string_view said = parser.raw.problem == nullptr ? "invalid YAML" : parser.raw.problem;
@@ -381,11 +409,18 @@ Result<std::vector<YamlNode>> parse_yaml(std::string_view text, const YamlLimits
             return make_error(Code::invalid, "line {}: {}", line, cause_of(text, line, said));
         }
         switch (event.raw.type) {
-            case YAML_STREAM_END_EVENT: return documents;
+            case YAML_STREAM_END_EVENT: {
+                // The tree shares what aliases repeat, but its readers copy it.
+                constexpr uint64_t COPIED_NODE_BYTES = 128;
+                constexpr uint64_t TEXT_COPIES = 4;
+                if (aliased.nodes > 0)
+                    TRY(check_request_memory(aliased.nodes * COPIED_NODE_BYTES + aliased.bytes * TEXT_COPIES));
+                return documents;
+            }
             case YAML_DOCUMENT_START_EVENT:
                 if (documents.size() == limits.documents_max)
                     return make_error(Code::exhausted, "more than {} documents", limits.documents_max);
-                builder.emplace(limits);
+                builder.emplace(limits, aliased);
                 break;
             case YAML_DOCUMENT_END_EVENT: documents.push_back(builder->take()); break;
             default:

@@ -1,6 +1,7 @@
 #include "codec/compress.h"
 
 #include "base/ascii.h"
+#include "base/request_budget.h"
 
 #include <snappy.h>
 #include <zlib.h>
@@ -15,6 +16,7 @@ constexpr int GZIP_WINDOW = 15 + 16;
 constexpr int ZLIB_WINDOW = 15;
 constexpr int RAW_DEFLATE_WINDOW = -15;
 constexpr size_t FIRST_ROOM_BYTES = 16UL << 10;
+constexpr size_t UNCHARGED_OUTPUT_BYTES = 1UL << 20;
 constexpr size_t KEPT_ROOM_BYTES_MAX = 1UL << 20;
 
 uint64_t allowed_bytes(size_t compressed, const DecompressLimits& limits) {
@@ -32,12 +34,17 @@ Error too_large(Coding coding, size_t compressed, const DecompressLimits& limits
                       to_string(coding), compressed, limits.ratio_max);
 }
 
+Status resize_output(std::string& out, size_t bytes) {
+    if (bytes > out.capacity() && bytes > UNCHARGED_OUTPUT_BYTES)
+        TRY(check_request_memory(std::max(bytes, 2 * out.capacity())));
+    out.resize(bytes);
+    return {};
+}
+
 // Room at the end of `out` for more bytes: it doubles, up to one byte past what is allowed (so that too much is seen).
-bool grow(std::string& out, size_t used, uint64_t allowed) {
-    if (used > allowed) return false;
+Status grow(std::string& out, size_t used, uint64_t allowed) {
     const uint64_t wanted = std::min(allowed + 1, std::max<uint64_t>(uint64_t{used} * 2, FIRST_ROOM_BYTES));
-    if (wanted > out.size()) out.resize(static_cast<size_t>(wanted));
-    return true;
+    return wanted > out.size() ? resize_output(out, static_cast<size_t>(wanted)) : Status();
 }
 
 struct Inflater {
@@ -60,7 +67,7 @@ Status inflate_all(
     size_t used = 0;
     size_t read = 0;
     while (true) {
-        if (used == out.size() && !grow(out, used, allowed)) return too_large(coding, bytes.size(), limits);
+        if (used == out.size()) TRY(grow(out, used, allowed));
         const auto in_room = static_cast<uInt>(std::min<size_t>(bytes.size() - read, 1U << 30));
         const auto out_room = static_cast<uInt>(std::min<size_t>(out.size() - used, 1U << 30));
         z.next_in = reinterpret_cast<Bytef*>(const_cast<char*>(bytes.data() + read));
@@ -117,7 +124,7 @@ Status unzstd(std::string_view bytes, const DecompressLimits& limits, std::strin
     size_t used = 0;
     size_t hint = 1;  // 0: at the end of a frame
     while (in.pos < in.size || hint != 0) {
-        if (used == out.size() && !grow(out, used, allowed)) return too_large(Coding::zstd, bytes.size(), limits);
+        if (used == out.size()) TRY(grow(out, used, allowed));
         ZSTD_outBuffer room{out.data() + used, out.size() - used, 0};
         const size_t in_before = in.pos;
         hint = ZSTD_decompressStream(context.get(), &room, &in);
@@ -136,7 +143,7 @@ Status unsnappy(std::string_view bytes, const DecompressLimits& limits, std::str
     if (!snappy::GetUncompressedLength(bytes.data(), bytes.size(), &size))
         return make_error(Code::invalid, "snappy body: missing length prefix");
     if (size > allowed_bytes(bytes.size(), limits)) return too_large(Coding::snappy, bytes.size(), limits);
-    out.resize(size);
+    TRY(resize_output(out, size));
     if (!snappy::RawUncompress(bytes.data(), bytes.size(), out.data()))
         return make_error(Code::invalid, "snappy body is malformed (block format expected)");
     return {};
@@ -228,6 +235,7 @@ Status decompress(Coding coding, std::string_view bytes, const DecompressLimits&
         case Coding::identity:
             if (bytes.size() > limits.bytes_max)
                 return make_error(Code::too_large, "body is larger than {} bytes", limits.bytes_max);
+            if (bytes.size() > UNCHARGED_OUTPUT_BYTES) TRY(check_request_memory(bytes.size()));
             out.assign(bytes);
             return {};
         case Coding::gzip: return inflate_all(coding, GZIP_WINDOW, bytes, limits, out);

@@ -4,6 +4,7 @@
 #include "base/bytes.h"
 #include "base/hex.h"
 #include "base/number.h"
+#include "base/request_budget.h"
 #include "base/utf8.h"
 
 #include <cmath>
@@ -100,6 +101,7 @@ class Transcoder {
             if (!text(&name)) return false;
             if (!take(':')) return fail("expected a colon");
             skip_blanks();
+            if (!has_request_memory()) return fail("not enough memory");
             if (!member(name)) return false;
         } while (take(','));
         return take('}') || fail("expected a comma or the end of an object");
@@ -111,6 +113,7 @@ class Transcoder {
         if (take(']')) return true;
         do {
             skip_blanks();
+            if (!has_request_memory()) return fail("not enough memory");
             if (!item()) return false;
         } while (take(','));
         return take(']') || fail("expected a comma or the end of an array");

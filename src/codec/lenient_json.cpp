@@ -1,6 +1,7 @@
 #include "codec/lenient_json.h"
 
 #include "base/number.h"
+#include "base/request_budget.h"
 #include "base/utf8.h"
 
 #include <charconv>
@@ -60,7 +61,7 @@ size_t repair_token(std::string_view text, std::string& out) {
 std::string repair_json(std::string_view text) {
     std::string out;
     out.reserve(text.size());
-    for (bool in_string = false; !text.empty();) {
+    for (bool in_string = false; !text.empty() && has_request_memory();) {
         if (text[0] == '"') in_string = !in_string;
         text.remove_prefix(in_string ? repair_character(text, out) : repair_token(text, out));
     }
@@ -73,6 +74,7 @@ Result<JsonView> parse_lenient_json(std::string_view text) {
     Result<JsonView> strict = JsonView::parse(text);
     if (strict.ok()) return strict;
     const std::string repaired = repair_json(text);
+    TRY(check_request_memory());
     if (repaired == text) return strict;
     Result<JsonView> lenient = JsonView::parse(repaired);
     return lenient.ok() ? std::move(lenient) : std::move(strict);  // the error refers to what was sent

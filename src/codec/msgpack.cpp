@@ -1,5 +1,7 @@
 #include "codec/msgpack.h"
 
+#include "base/request_budget.h"
+
 #include <array>
 #include <bit>
 #include <optional>
@@ -39,6 +41,7 @@ bool is_number(uint8_t head) {
 }  // namespace
 
 uint8_t MsgpackReader::head() {
+    if (!has_request_memory()) ok_ = false;
     return fixed<uint8_t>();
 }
 

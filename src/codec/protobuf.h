@@ -1,6 +1,7 @@
 #pragma once
 
 #include "base/bytes.h"
+#include "base/request_budget.h"
 
 #include <bit>
 #include <cstdint>
@@ -30,7 +31,10 @@ class ProtoReader {
     explicit ProtoReader(std::string_view message) : p_(message.data()), end_(message.data() + message.size()) {}
 
     /// The next field; false at the end or when the message is malformed. Groups (deprecated since 2008) are malformed.
+    /// It also fails once the request that is being decoded has exceeded its memory budget.
     [[nodiscard]] bool next() {
+        if (!has_request_memory()) [[unlikely]]
+            return fail();
         if (p_ == end_) return false;
         uint64_t tag = 0;
         if (!varint(&tag) || tag >> 3 == 0 || tag >> 32 != 0) return fail();

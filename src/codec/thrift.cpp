@@ -1,5 +1,7 @@
 #include "codec/thrift.h"
 
+#include "base/request_budget.h"
+
 #include <bit>
 
 namespace belfry::codec {
@@ -7,7 +9,7 @@ namespace belfry::codec {
 template <typename T>
 T ThriftReader::fixed() {
     std::string_view raw;
-    if (!ok_ || !bytes_.bytes(sizeof(T), &raw)) {
+    if (!ok_ || !has_request_memory() || !bytes_.bytes(sizeof(T), &raw)) {
         ok_ = false;
         return T{};
     }

@@ -1,5 +1,7 @@
 #include "codec/zstd_prefix.h"
 
+#include "base/request_budget.h"
+
 #include <zstd.h>
 
 #include <memory>
@@ -22,6 +24,7 @@ Result<std::string> decompress_with_prefix(std::string_view frame, std::string_v
     if (size == ZSTD_CONTENTSIZE_UNKNOWN || size == ZSTD_CONTENTSIZE_ERROR)
         return make_error(Code::invalid, "not a zstd frame with a content size");
     if (size > bytes_max) return make_error(Code::too_large, "the decompressed body exceeds {} bytes", bytes_max);
+    TRY(check_request_memory(size));
     const std::unique_ptr<ZSTD_DCtx, size_t (*)(ZSTD_DCtx*)> context(ZSTD_createDCtx(), ZSTD_freeDCtx);
     ZSTD_DCtx_refPrefix(context.get(), prefix.data(), prefix.size());
     std::string out(size, '\0');

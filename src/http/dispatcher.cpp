@@ -4,6 +4,7 @@
 #include "base/bytes.h"
 #include "base/log.h"
 #include "base/memory_ceiling.h"
+#include "base/request_budget.h"
 #include "base/text.h"
 #include "http/authenticator.h"
 #include "http/content_encoding.h"
@@ -449,15 +450,20 @@ std::optional<Response> Dispatcher::check_access(const Request& request, Policy 
 }
 
 std::optional<Response> Dispatcher::take_body(Job& job, Request& request, const RouteOptions& options) const {
+    const BodyLimit limit = body_limit_of(*request.route, parts_.config, parts_.body_limits);
+    if (job.body.size() > limit.sent_bytes)  // the connection does not know routes with an encoded slash
+        return refuse("body_too_large", 413, "too_large",
+                      fmt::format("the body is longer than {} bytes", limit.sent_bytes));
     std::string encoding = content_encoding_of(request);
     if (options.raw_body) {
         request.content_encoding = std::move(encoding);
         request.body = std::move(job.body);
         return std::nullopt;
     }
-    auto body = decode_content(encoding, std::move(job.body),
-                               {parts_.config.decoded_bytes_max, parts_.config.decoded_ratio_max});
+    const RequestMeter meter(job.body.size());
+    auto body = decode_content(encoding, std::move(job.body), {limit.decoded_bytes, parts_.config.decoded_ratio_max});
     if (!body.ok()) {
+        if (body.error().code == Code::try_again) return refuse("memory", 503, "unavailable", body.error().message);
         if (body.error().code == Code::too_large)
             return refuse("decoded_too_large", 413, "too_large", body.error().message);
         const bool unknown = body.error().code == Code::not_found;

@@ -3,6 +3,7 @@
 #include "base/clock.h"
 #include "base/request_memory.h"
 #include "http/access.h"
+#include "http/body_limits.h"
 #include "http/fwd.h"
 #include "http/host_policy.h"
 #include "http/http_config.h"
@@ -25,6 +26,7 @@ class Dispatcher {
         Clock& clock;
         ProxyWatch& proxies;
         ReserveMemory reserve_memory = {};
+        std::span<const BodyLimitRule> body_limits = {};
     };
     explicit Dispatcher(Parts parts) : parts_(std::move(parts)), hosts_(parts_.config.hosts) {}
 

@@ -128,7 +128,7 @@ bool Http2Connection::on_head(int32_t stream, RequestHead head) {
     if (!exchange.limits.in_parts && exchange.head.has_length &&
         exchange.head.content_length > exchange.limits.bytes_max)
         refuse(stream, 413, "body_too_large",
-               fmt::format("the body is longer than {} bytes (http.body_bytes_max)", exchange.limits.bytes_max));
+               fmt::format("the body is longer than {} bytes", exchange.limits.bytes_max));
     else if (exchange.head.expects_continue)
         session_.go_on(stream);
     return true;
@@ -150,8 +150,7 @@ bool Http2Connection::on_body(int32_t stream, std::string_view bytes) {
         exchange->limits.in_parts ? Front::UPLOAD_PART_BYTES + bytes.size() : exchange->limits.bytes_max;
     const uint64_t limit = exchange->head.has_length ? std::min(exchange->head.content_length, bytes_max) : bytes_max;
     if (wanted > bytes_max) {
-        refuse(stream, 413, "body_too_large",
-               fmt::format("the body is longer than {} bytes (http.body_bytes_max)", bytes_max));
+        refuse(stream, 413, "body_too_large", fmt::format("the body is longer than {} bytes", bytes_max));
         return true;
     }
     bool go_on = true;

@@ -1,5 +1,6 @@
 #include "http/long_body.h"
 
+#include "base/request_budget.h"
 #include "base/text.h"
 #include "http/content_encoding.h"
 #include "http/stats.h"
@@ -41,7 +42,13 @@ std::optional<Response> LongBody::take(std::string_view part, bool last) {
     size_t wanted = BLOCK_BYTES;
     while (true) {
         const size_t before = text_.size();
+        std::optional<RequestMeter> long_line;
+        if (wanted > BLOCK_BYTES) {
+            long_line.emplace(text_.size());
+            if (Status fits = check_request_memory(2 * wanted); !fits.ok()) return error_response(fits.error());
+        }
         const Result<bool> drained = stream_->read(part, wanted, text_);
+        long_line.reset();
         if (!drained.ok()) return refuse("bad_encoding", 400, drained.error().message);
         decoded_bytes_ += text_.size() - before;
         if (decoded_bytes_ > BLOCK_BYTES && decoded_bytes_ / RATIO_MAX > sent_bytes_)

@@ -1,6 +1,7 @@
 #include "http/server.h"
 
 #include "base/log.h"
+#include "http/body_limits.h"
 #include "http/deferred.h"
 #include "http/dispatcher.h"
 #include "http/front.h"
@@ -63,16 +64,16 @@ Result<std::unique_ptr<Server>> Server::start(const Parts& parts) {
         log_warn("http", "the open file limit allows few connections; raise it",
                  {{"connections_max", connections_max}, {"open_files", files}});
     out->loop_ = TRY(net::Loop::start("http-loop"));
-    out->dispatcher_ = std::make_unique<Dispatcher>(Dispatcher::Parts{parts.config, out->parts_.policy, parts.router,
-                                                                      parts.authenticator, parts.files, parts.clock,
-                                                                      out->proxies_, parts.reserve_memory});
+    out->dispatcher_ = std::make_unique<Dispatcher>(
+        Dispatcher::Parts{parts.config, out->parts_.policy, parts.router, parts.authenticator, parts.files, parts.clock,
+                          out->proxies_, parts.reserve_memory, out->parts_.body_limits});
     out->front_ = std::make_unique<Front>(parts.config, connections_max, parts.clock);
-    out->front_->limits_of_route = [&config = parts.config, &router = parts.router](const RequestHead& head,
-                                                                                    const Entrance& entrance) {
+    out->front_->limits_of_route = [&config = parts.config, &router = parts.router, &rules = out->parts_.body_limits](
+                                       const RequestHead& head, const Entrance& entrance) {
         const Route* route = router.find(head.method, entrance.path_prefix, head.path).route;
         if (route == nullptr) return Front::BodyLimits{config.body_bytes_max};
-        return Front::BodyLimits{std::max(config.body_bytes_max, route->options.body_bytes_max),
-                                 route->options.long_body, !route->options.allows_slow_upload};
+        return Front::BodyLimits{body_limit_of(*route, config, rules).sent_bytes, route->options.long_body,
+                                 !route->options.allows_slow_upload};
     };
     out->loop_->run([&] { out->deferred_ = std::make_unique<DeferredJobs>(*out->loop_, *out->front_); });
     out->front_->tls = parts.tls;

@@ -3,6 +3,7 @@
 #include "base/clock.h"
 #include "base/result.h"
 #include "http/access.h"
+#include "http/body_limits.h"
 #include "http/fwd.h"
 #include "http/http_config.h"
 #include "http/job.h"
@@ -45,6 +46,7 @@ class Server {
         ReserveMemory reserve_memory = {};  // for compressing large responses
         /// For writes that wait for another system. If set, ingestion has workers of its own: this many more than the rest.
         uint64_t extra_workers = 0;
+        std::vector<BodyLimitRule> body_limits = {};  // see body_limit_of
     };
     [[nodiscard]] static Result<std::unique_ptr<Server>> start(const Parts& parts);
     /// Stops if nobody did.

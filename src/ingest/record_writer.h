@@ -1,5 +1,6 @@
 #pragma once
 
+#include "base/request_budget.h"
 #include "queue/queue.h"
 
 #include <cstdint>
@@ -28,6 +29,7 @@ class RecordWriter {
         return appender_ && !here.ok() && here.error().code == Code::unavailable ? Status() : here;
     }
     [[nodiscard]] Result<uint64_t> write(queue::Append record) {
+        if (std::optional<Error> incomplete = request_memory_error()) return *std::move(incomplete);
         if (!redirect_) return append(std::move(record));
         return redirect_(std::move(record), [this](queue::Append local) { return append(std::move(local)); });
     }

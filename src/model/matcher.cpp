@@ -1,5 +1,6 @@
 #include "model/matcher.h"
 
+#include "base/request_budget.h"
 #include "base/utf8.h"
 #include "model/bound_label.h"
 
@@ -106,6 +107,7 @@ Result<Matcher> Matcher::make(Op op, std::string name, std::string value) {
             m.matches_empty_ = m.matches("");
             return m;
         }
+        TRY(check_request_memory());  // ten characters can compile to several MiB
         re2::RE2::Options options(re2::RE2::Quiet);
         options.set_dot_nl(true);
         // a pattern takes about a dozen bytes a character

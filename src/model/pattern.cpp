@@ -1,5 +1,6 @@
 #include "model/pattern.h"
 
+#include "base/request_budget.h"
 #include "base/utf8.h"
 
 #include <re2/re2.h>
@@ -63,6 +64,7 @@ void expand(const re2::RE2& re,
 }  // namespace
 
 Result<Pattern> Pattern::make(const std::string& regex) {
+    TRY(check_request_memory());  // ten characters can compile to several MiB
     re2::RE2::Options options(re2::RE2::Quiet);
     auto compiled = std::make_shared<const Regex>(regex, options);
     if (!compiled->re.ok())

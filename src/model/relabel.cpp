@@ -2,6 +2,7 @@
 
 #include "base/ascii.h"
 #include "base/number.h"
+#include "base/request_budget.h"
 #include "base/utf8.h"
 #include "model/md5.h"
 
@@ -169,6 +170,7 @@ Result<Relabel> Relabel::make(RelabelRule rule) {
         return make_error(Code::invalid, "target_label \"{}\" is not a label name", rule.target_label);
     for (const std::string& label : rule.source_labels)
         if (!is_label_name(label)) return make_error(Code::invalid, "source_labels: \"{}\" is not a label name", label);
+    TRY(check_request_memory());
     re2::RE2::Options options;
     options.set_log_errors(false);
     auto compiled = std::make_shared<Compiled>(rule, options);

@@ -2,6 +2,7 @@
 
 #include "base/json.h"
 #include "base/log.h"
+#include "base/request_budget.h"
 
 namespace belfry::notify {
 namespace {
@@ -71,6 +72,7 @@ std::shared_ptr<const T> CatalogView::find(
     if (found == cache.documents->end() || found->second->tenant != tenant) return nullptr;
     auto entry = cache.entries.find(std::string(id));
     if (entry == cache.entries.end()) {
+        const RequestMeterPause cached;
         auto value = read(*found->second);
         if (!value.ok())
             log_warn("notify", "skipped an invalid definition",
@@ -186,6 +188,7 @@ std::shared_ptr<const CatalogView::Silences> CatalogView::silences(std::string_v
     static const auto EMPTY = std::make_shared<const Silences>();
     const std::lock_guard lock(mutex_);
     if (auto documents = catalog_.snapshot()->documents(catalog::SILENCE); documents != silence_documents_) {
+        const RequestMeterPause cached;
         static const catalog::Documents NONE;
         const catalog::Documents& before = silence_documents_ ? *silence_documents_ : NONE;
         std::map<std::string_view, std::shared_ptr<Silences>> changed;

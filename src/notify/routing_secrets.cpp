@@ -1,6 +1,7 @@
 #include "notify/routing_secrets.h"
 
 #include "base/json.h"
+#include "base/request_budget.h"
 #include "base/yaml.h"
 #include "notify/receiver.h"
 
@@ -190,6 +191,7 @@ class SecretRestorer {
 }  // namespace
 
 std::string shown_yaml(const std::string& yaml) {
+    const RequestMeterPause must_mask;
     const auto document = parse_yaml_document(yaml);
     if (!document.ok()) return yaml;
     const std::string masked = SecretMask(*document).print(*document);

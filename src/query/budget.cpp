@@ -1,6 +1,7 @@
 #include "query/budget.h"
 
 #include "base/memory_ceiling.h"
+#include "base/request_budget.h"
 
 namespace belfry::query {
 
@@ -38,6 +39,7 @@ bool is_pool_exhausted(const Error& error) {
 
 Budget::Budget(const BudgetLimits& limits, const Clock& clock, std::shared_ptr<const std::atomic<bool>> cancel_flag)
     : limits_(limits), clock_(clock), start_ms_(clock.monotonic_ms()), cancel_flag_(std::move(cancel_flag)) {
+    stop_request_meter();
     if (limits_.all_memory) limits_.all_memory->trim_if_due();
 }
 

@@ -96,6 +96,18 @@ TEST_CASE("ten lines that mean a billion values are refused") {
     CHECK(failure(text).find("more than 1000000 values") != std::string::npos);
 }
 
+TEST_CASE("aliases that repeat a long string are rejected, also across documents") {
+    const auto document = [](int lists) {
+        std::string text = "---\na: &a " + std::string(10'000, 'x') + "\nb: &b [*a, *a, *a, *a, *a, *a, *a, *a]\nc:\n";
+        for (int i = 0; i < lists; i++)
+            text += "- *b\n";
+        return text;
+    };
+    CHECK(parse_yaml(document(150)).ok());
+    CHECK(failure(document(300)).find("aliases expand to more than 16 MiB") != std::string::npos);
+    CHECK(failure(document(150) + document(150)).find("aliases expand to more than 16 MiB") != std::string::npos);
+}
+
 TEST_CASE("what is too deep or too long is refused") {
     CHECK(failure(std::string(500, '[')).find("deeper than 64") != std::string::npos);
     std::string tower = "a0: &a0 [x]\n";

@@ -24,6 +24,7 @@ BY_NAME = (
     "drills_services_test",
     "drills_slos_test",
     "floods_test",
+    "body_floods_test",
     "cluster_upgrade_test",
     "shards_upgrade_test",
     "cluster_hosts_test",
@@ -37,6 +38,7 @@ BY_NAME = (
 # What `--any-node` leaves out: modules and tests that are not about what a server answers.
 ONE_SERVER = {
     "budgets_test": "restarts servers, and starts a cluster itself",
+    "body_limits_test": "limits the memory of one process",
     "cluster_test": "starts clusters itself",
     "cluster_operations_test": "starts clusters itself",
     "cluster_repair_test": "starts clusters itself",

@@ -4,6 +4,7 @@
 #include "base/base64.h"
 #include "base/json.h"
 #include "base/number.h"
+#include "base/request_budget.h"
 #include "base/utf8.h"
 #include "kafka/partitioner.h"
 #include "kafka/topic_settings.h"
@@ -57,7 +58,7 @@ Members members_of(const RawJson& json) {
     Members out;
     query::JsonCursor cursor(json.text);
     cursor.enter();
-    while (cursor.next_member(out.empty())) {
+    while (has_request_memory() && cursor.next_member(out.empty())) {
         std::string name = json.kind == Kind::object ? query::unescape_json(cursor.key().value_or("")) : "";
         out.emplace_back(std::move(name), next_value(cursor));
     }
@@ -228,13 +229,17 @@ Result<std::vector<NewRecord>> read_records_json(std::string_view body, int64_t 
         const RawJson list = records_in(*whole, warnings);
         if (list.kind != Kind::array) {
             out.push_back(TRY(read_record(list, now_ms, warnings)));
+            TRY(check_request_memory());
             return out;
         }
-        for (const auto& [unnamed, record] : members_of(list))
+        for (const auto& [unnamed, record] : members_of(list)) {
+            TRY(check_request_memory());
             out.push_back(TRY(read_record(record, now_ms, warnings).context("record {}", out.size())));
+        }
+        TRY(check_request_memory());
         return out;
     }
-    for (size_t line = 1; !body.empty(); ++line) {
+    for (size_t line = 1; !body.empty() && has_request_memory(); ++line) {
         const size_t end = std::min(body.find('\n'), body.size());
         const std::string_view text = body.substr(0, end);
         body.remove_prefix(std::min(end + 1, body.size()));
@@ -242,6 +247,7 @@ Result<std::vector<NewRecord>> read_records_json(std::string_view body, int64_t 
         out.push_back(
             TRY(read_record(TRY(parse_raw(text).context("line {}", line)), now_ms, warnings).context("line {}", line)));
     }
+    TRY(check_request_memory());
     return out;
 }
 
@@ -258,6 +264,7 @@ Result<std::vector<RecordBatch>> make_batches(const std::vector<NewRecord>& reco
     const int64_t now_ms = broker.clock().now_ms();
     std::map<uint32_t, std::vector<kafka::BatchRecord>> by_partition;
     for (const NewRecord& record : records) {
+        TRY(check_request_memory());
         const uint32_t partition =
             record.partition.value_or(record.key ? kafka::partition_of(*record.key, count) : without_key);
         if (partition >= count)

@@ -10,6 +10,7 @@
 #include "audit/requests.h"
 #include "base/log.h"
 #include "cluster/startup.h"
+#include "http/body_limits.h"
 #include "http/grpc.h"
 #include "http/url_parts.h"
 #include "net/wildcard.h"
@@ -27,6 +28,14 @@ Result<http::Entrance> parse_entrance(std::string name, std::string_view text) {
     entrance.address = TRY(net::Address::parse(text.substr(0, slash)));
     if (slash != std::string_view::npos) entrance.path_prefix = std::string(text.substr(slash));
     return entrance;
+}
+
+/// With a margin, so that a body which is a little too long gets the error that names the setting.
+std::vector<http::BodyLimitRule> configured_body_limits(const config::Config& config) {
+    constexpr uint64_t MARGIN = 2;
+    return {{"dashboards.write", MARGIN * config.catalog.dashboard_bytes_max},
+            {"transforms.write", MARGIN * config.transform.specs_bytes_max},
+            {"/identity/", MARGIN * config.identity.body_bytes_max}};
 }
 
 }  // namespace
@@ -78,15 +87,16 @@ void FrontDoorComponent::refuse_until_ready() {
 
 Status FrontDoorComponent::listen() {
     const config::Config& config = shared_.config;
+    router_.wrap_handlers(http::metered_handler);
     audit::audit_handlers(router_, *shared_.audit_log);
     if (nodes_ != nullptr) nodes_->forward_to_leader(router_);
     api::limit_concurrent_deletions(router_);
     refuse_until_ready();
     if (nodes_ != nullptr) nodes_->serve_forwarded(router_);
     http::add_health_routes(router_, shared_.readiness);
-    http::add_grpc_health(
-        router_, shared_.readiness,
-        {.message_bytes_max = config.http.decoded_bytes_max, .ratio_max = config.http.decoded_ratio_max});
+    constexpr uint64_t HEALTH_MESSAGE_BYTES_MAX = 64 << 10;
+    http::add_grpc_health(router_, shared_.readiness,
+                          {.message_bytes_max = HEALTH_MESSAGE_BYTES_MAX, .ratio_max = config.http.decoded_ratio_max});
     http::add_own_metrics_route(router_);
     const std::string public_url = TRY(configured_public_url(config));
     http_ = config.http;
@@ -104,6 +114,7 @@ Status FrontDoorComponent::listen() {
         parts.reserve_memory = [pool](uint64_t bytes) { return reserve_from(pool, bytes); };
     constexpr uint64_t KAFKA_WRITERS = 16;
     if (config.shards.is_enabled()) parts.extra_workers = KAFKA_WRITERS;
+    parts.body_limits = configured_body_limits(config);
     take_links(parts);
     server_ = TRY(http::Server::start(parts));
     const auto main_entrance = TRY(server_->open(TRY(parse_entrance("main", config.server.listen))));

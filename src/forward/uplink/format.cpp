@@ -1,6 +1,7 @@
 #include "forward/uplink/format.h"
 
 #include "base/hash.h"
+#include "base/request_budget.h"
 #include "codec/prometheus_message.h"
 #include "codec/protobuf.h"
 #include "model/sample.h"
@@ -157,6 +158,7 @@ Result<std::string> from_columns(std::string_view columns, uint64_t bytes_max) {
         int64_t time_ms = first_ms;
         int64_t integer = 0;
         for (uint64_t i = 0; i < count; ++i) {
+            if (!has_request_memory()) TRY(check_request_memory());
             int64_t delta_ms = 0;
             double value = 0;
             if (!times.zigzag64(&delta_ms) || !get_column_value(values, value, integer)) return malformed();

@@ -1,5 +1,6 @@
 #include "ingest/elasticsearch/decode.h"
 
+#include "base/request_budget.h"
 #include "codec/lenient_json.h"
 #include "ingest/elasticsearch/settings.h"
 
@@ -54,6 +55,7 @@ Result<std::vector<Item>> decode_bulk(
     bool has_action = false;
     uint64_t ids_hash = part;  // equal documents with different IDs are not a retry
     for (std::string_view line = next_line(body); !line.empty(); line = next_line(body)) {
+        TRY(check_request_memory());
         const std::optional<Action> action = read_action(line);
         has_action = has_action || action.has_value();
         if (action) TRY(check_pipeline(action->options.string_or("pipeline", "")));

@@ -1,5 +1,6 @@
 #include "ingest/haystack/decode.h"
 
+#include "base/request_budget.h"
 #include "codec/protobuf.h"
 #include "ingest/haystack/map.h"
 
@@ -107,7 +108,7 @@ Status decode_json(const JsonView& span, SpanBuilder& to) {
     out.duration_ns = ns_of_us(span.int_or("duration", 0));
     read_tags(span.get("tags"), out.rest.tags, to);
     const JsonView logs = span.get("logs");
-    for (size_t i = 0; i < logs.size(); ++i) {
+    for (size_t i = 0; i < logs.size() && has_request_memory(); ++i) {
         const JsonView one = logs.at(i);
         TaggedSpan::Event log;
         log.time_ns = ns_of_us(one.int_or("timestamp", 0));

@@ -2,6 +2,7 @@
 
 #include "base/json.h"
 #include "base/number.h"
+#include "base/request_budget.h"
 
 namespace belfry::ingest::json_lines {
 namespace {
@@ -205,6 +206,7 @@ class LineReader {
             rest_.remove_prefix(size);
             while (!item.empty() && (item.back() == ' ' || item.back() == '\t'))
                 item.remove_suffix(1);
+            if (!has_request_memory()) TRY(check_request_memory());
             TRY(add(item));
         } while (take(','));
         return take(']') ? Status() : Status(expected("]"));

@@ -1,6 +1,7 @@
 #include "ingest/logs/line_builder.h"
 
 #include "base/ascii.h"
+#include "base/request_budget.h"
 #include "base/time.h"
 #include "base/utf8.h"
 #include "ingest/logs/level.h"
@@ -120,12 +121,14 @@ void LineBuilder::begin_stream(std::vector<model::Label> labels, bool is_inferre
     end_line();
     stream_level_.clear();
     stream_fields_.clear();
+    if (!has_request_memory()) return;
     const auto is_too_long = [this](const model::Label& label) {
         return label.name.size() > config_.label_bytes_max || label.value.size() > config_.label_bytes_max;
     };
     std::vector<std::string_view> renamed;
     size_t kept = 0;
     for (model::Label label : labels) {
+        if (!has_request_memory()) return;
         if (!is_plain_name(label.name)) label.name = renamed.emplace_back(stored_name(label.name));
         if (is_level_label(label.name)) stream_level_ = level_of_value(label.value);
         if (is_inferred && (is_too_long(label) || (kept >= config_.labels_max && label.name != SERVICE_LABEL)))
@@ -167,6 +170,7 @@ void LineBuilder::set_default_time(int64_t time_ms) {
 
 void LineBuilder::add(int64_t time_ns, std::string_view text) {
     end_line();
+    if (!has_request_memory()) return;  // LogWriter rejects the request
     const int64_t sent_ns = time_ns;
     const bool is_replaced = tolerates_wrong_clocks_ && time_ns != 0 && !takes(time_ns) &&
                              (time_ns < YEAR_2001_NS || time_ns > times_.newest_ns);
@@ -233,7 +237,7 @@ void LineBuilder::truncate(model::LogLines& lines) {
 }
 
 void LineBuilder::add_label(std::string_view name, std::string_view value) {
-    if (!is_open_ || value.empty()) return;
+    if (!is_open_ || value.empty() || !has_request_memory()) return;
     const std::string_view original = name;
     if (!is_plain_name(name)) name = stored_name(name);
     const size_t hash = name.size() * 7 + static_cast<size_t>(name.front() & 0x7f) * 3 + (name.back() & 0x7f);

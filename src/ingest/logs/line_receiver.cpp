@@ -1,6 +1,7 @@
 #include "ingest/logs/line_receiver.h"
 
 #include "base/jitter.h"
+#include "base/request_budget.h"
 #include "ingest/http_answer.h"
 #include "ingest/logs/line_answer.h"
 
@@ -81,6 +82,8 @@ void LineReceiver::write() {
     ++batch_key_.low;
     const Result<LineOutcome> written = patience_.insist([&] {
         refused = {};
+        std::optional<RequestMeter> meter;  // a binary message is a whole batch, and may be compressed
+        if (protocol_.is_binary) meter.emplace(0);
         LineBuilder lines = sink_.begin(model::DEFAULT_TENANT);
         lines.tolerate_wrong_clocks();  // a retry for one timestamp would block every sender
         // After a failover, a retry is deduplicated only if its record has the same bytes.
@@ -90,6 +93,13 @@ void LineReceiver::write() {
             decode(piece, lines, refused);
         return sink_.write(std::move(lines));
     });
+    if (!written.ok() && written.error().code == Code::too_large && pieces_.size() > 1) {
+        for (Piece& piece : std::exchange(pieces_, {})) {  // so that one sender's batch does not reject the others
+            pieces_.push_back(std::move(piece));
+            write();
+        }
+        return;
+    }
     if (refused.messages > 0) stats_.refused("malformed", refused.messages, refused.why, refused.sample);
     if (!written.ok()) {
         uint64_t messages = 0;

@@ -1,5 +1,6 @@
 #include "ingest/logs/writer.h"
 
+#include "base/request_budget.h"
 #include "base/time_units.h"
 #include "ingest/logs/own_keys.h"
 #include "ingest/logs/stats.h"
@@ -23,6 +24,18 @@ void spread_arrival_times(model::LogLines& lines, int64_t now_ns) {
     int64_t next_ns = now_ns;
     for (model::LogLines::Line& line : lines.lines)
         if (line.time_ns == now_ns) line.time_ns = next_ns++;
+}
+
+/// The record, as its buffer grows and is compressed. Lines share a resource's attributes in memory, but not in the record.
+uint64_t encoding_bytes(const model::LogLines& lines) {
+    constexpr uint64_t TEXT_COPIES = 2;
+    constexpr uint64_t FIELD_COPIES = 3;
+    uint64_t out = 0;
+    for (const model::LogLines::Line& line : lines.lines)
+        out += TEXT_COPIES * line.text.size();
+    for (const model::Label& label : lines.metadata)
+        out += FIELD_COPIES * label.value.size();
+    return out;
 }
 
 /// Identifies a request by its lines.
@@ -58,6 +71,7 @@ LineBuilder LogWriter::begin(std::string_view tenant) const {
 
 Result<LineRecord> LogWriter::prepare(LineBuilder lines) const {
     const std::shared_ptr<model::LogLines> all = lines.finish();
+    TRY(check_request_memory(encoding_bytes(*all)));
     std::optional<Hash128> key;  // before redaction, which can make different requests equal
     if (const std::optional<uint64_t> part = lines.retriable_part(); part && !all->lines.empty())
         key = key_of(*all, *part);

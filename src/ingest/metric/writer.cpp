@@ -1,6 +1,8 @@
 #include "ingest/metric/writer.h"
 
 #include "base/bytes.h"
+#include "base/request_budget.h"
+#include "base/scope_exit.h"
 #include "base/seeded_hash.h"
 #include "base/utf8.h"
 #include "codec/metric_record.h"
@@ -604,6 +606,9 @@ std::optional<Error> MetricWriter::check_clock(const WireBatch& batch, const Wri
 Result<WriteOutcome> MetricWriter::write(const WireBatch& batch, std::string_view receiver) {
     INVARIANT(batch.decoder != nullptr, "a protocol names its decoder");
     static thread_local Scratch scratch;
+    const ScopeExit shrink([] {
+        if (is_large_request()) scratch = {};
+    });
     WriteOutcome outcome;
     std::vector<queue::Ticket> tickets;
     Unconfirmed unconfirmed;

@@ -2,6 +2,7 @@
 
 #include "base/bytes.h"
 #include "base/number.h"
+#include "base/request_budget.h"
 #include "codec/protobuf.h"
 #include "ingest/otlp/value.h"
 
@@ -142,7 +143,7 @@ Status OtlpLabels::decode(std::string_view wire,
         const std::string& label = arena.emplace_back(std::move(attribute.name));
         labels.push_back({label, arena.emplace_back(std::move(attribute.value))});
     }
-    return {};
+    return check_request_memory();  // else a nested value may be incomplete
 }
 
 }  // namespace belfry::ingest::otlp

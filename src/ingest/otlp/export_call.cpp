@@ -1,6 +1,7 @@
 #include "ingest/otlp/export_call.h"
 
 #include "base/json.h"
+#include "base/scope_exit.h"
 #include "codec/protobuf.h"
 #include "http/grpc.h"
 #include "http/route_table.h"
@@ -109,6 +110,7 @@ http::Response take_http(const Signal& signal, const http::Request& request) {
                       fmt::format("unknown Content-Encoding {}; expected gzip, deflate, zstd or snappy",
                                   request.content_encoding.substr(0, 40)));
     Scratch& own = scratch();
+    const ScopeExit shrink([&own] { own.shrink(); });
     std::string_view message = request.body;
     if (*coding != codec::Coding::identity) {
         if (Status status = codec::decompress(*coding, request.body, signal.limits, own.body); !status) {
@@ -125,9 +127,7 @@ http::Response take_http(const Signal& signal, const http::Request& request) {
             return refuse(400, http::GrpcCode::invalid_argument, "malformed", status.error().message);
         message = own.protobuf;
     }
-    http::Response out = answer(signal.take(message, request, request.body.size()), signal.refused_name, json);
-    own.shrink();
-    return out;
+    return answer(signal.take(message, request, request.body.size()), signal.refused_name, json);
 }
 
 http::GrpcReply answer_call(const ExportOutcome& outcome) {

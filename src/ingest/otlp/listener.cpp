@@ -1,5 +1,6 @@
 #include "ingest/otlp/listener.h"
 
+#include "base/request_budget.h"
 #include "codec/otlp_schema.h"
 #include "ingest/http_answer.h"
 
@@ -15,7 +16,10 @@ struct Scratch {
     bool was_left_to_leader = false;
 
     void shrink() {
-        if (batch.samples.capacity() * sizeof(model::Sample) > KEPT_BYTES_MAX) batch = WireBatch();
+        if (is_large_request() || batch.samples.capacity() * sizeof(model::Sample) > KEPT_BYTES_MAX) {
+            batch = WireBatch();
+            (void)std::exchange(mapper, {});
+        }
     }
 };
 
@@ -66,6 +70,8 @@ ExportOutcome MetricsReceiver::take(std::string_view message, const http::Reques
                                                          : "malformed",
                              stats_);
     }
+    if (Status whole = check_request_memory(); !whole.ok())
+        return refuse_export(std::move(whole).error(), "too_large", stats_);
     own.was_left_to_leader = is_follower_ && counts.needs_state;
     if (own.was_left_to_leader) return {};
     WriteOutcome written;

@@ -2,6 +2,7 @@
 
 #include "base/bytes.h"
 #include "base/hex.h"
+#include "base/request_budget.h"
 #include "codec/protobuf.h"
 #include "ingest/otlp/value.h"
 
@@ -304,6 +305,11 @@ void MetricsMapper::refuse(Context& c, const Metric& metric, PointRefusal reason
 
 /// A series of the metric; the attributes are the point's.
 void MetricsMapper::add_row(Context& c, const Metric& metric, const Point& point, Part part, double bound) {
+    // Each bucket repeats the point's attributes. The rows of a rejected request are never written.
+    if (!has_request_memory()) {
+        if (c.batch.series.empty()) c.batch.add_series({});
+        return;
+    }
     std::string_view attributes = point.attributes;
     if (!point.loose.empty()) {
         joined_ = attributes;
@@ -510,7 +516,7 @@ void MetricsMapper::put_classic(Context& c,
     all.swap(exemplars_);
     uint64_t cumulative = 0;
     double below = -INFINITE;
-    for (size_t i = 0; i <= d.bounds.size(); ++i) {
+    for (size_t i = 0; i <= d.bounds.size() && has_request_memory(); ++i) {
         const bool last = i == d.bounds.size();
         const double bound = last ? INFINITE : d.bounds[i];
         if (!last) cumulative += d.bucket_counts[i];

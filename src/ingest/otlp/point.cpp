@@ -1,6 +1,7 @@
 #include "ingest/otlp/point.h"
 
 #include "base/bytes.h"
+#include "base/request_budget.h"
 #include "codec/protobuf.h"
 
 namespace belfry::ingest::otlp {
@@ -67,7 +68,7 @@ Status read_buckets(std::string_view message, Buckets& out) {
             out.counts.push_back(fields.uint64());
         } else if (fields.field() == 2) {
             ByteReader packed(fields.bytes());
-            while (!packed.done()) {
+            while (!packed.done() && has_request_memory()) {
                 uint64_t count = 0;
                 if (!packed.varint(&count)) return make_error(Code::invalid, "malformed Buckets message");
                 out.counts.push_back(count);

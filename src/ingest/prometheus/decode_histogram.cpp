@@ -1,5 +1,7 @@
 #include "ingest/prometheus/decode_histogram.h"
 
+#include "base/request_budget.h"
+#include "base/scope_exit.h"
 #include "codec/protobuf.h"
 
 namespace belfry::ingest::prometheus {
@@ -43,7 +45,7 @@ bool read_deltas(codec::ProtoReader& fields, std::vector<int64_t>& out) {
     ByteReader in(fields.bytes());
     int64_t value = 0;
     while (!in.done()) {
-        if (!in.zigzag64(&value)) return false;
+        if (!has_request_memory() || !in.zigzag64(&value)) return false;
         out.push_back(value);
     }
     return true;
@@ -61,6 +63,11 @@ void add_up(const std::vector<int64_t>& deltas, std::vector<double>& buckets) {
 Result<WireHistogram> decode_histogram(std::string_view message) {
     static thread_local std::vector<int64_t> positive;
     static thread_local std::vector<int64_t> negative;
+    const ScopeExit shrink([] {
+        if (!is_large_request()) return;
+        positive = std::vector<int64_t>();
+        negative = std::vector<int64_t>();
+    });
     positive.clear();
     negative.clear();
     WireHistogram out;

@@ -1,6 +1,7 @@
 #include "ingest/prometheus/decode_v2.h"
 
 #include "base/bytes.h"
+#include "base/request_budget.h"
 #include "codec/protobuf.h"
 
 namespace belfry::ingest::prometheus {
@@ -84,6 +85,9 @@ Result<model::Exemplar> decode_exemplar_v2(std::string_view message, const Symbo
 }
 
 bool read_refs(std::string_view packed, std::vector<uint32_t>& refs) {
+    constexpr size_t UNCHARGED_BYTES = 64 << 10;
+    if (packed.size() > UNCHARGED_BYTES && !check_request_memory(2 * sizeof(uint32_t) * packed.size()).ok())
+        return false;
     const char* at = packed.data();
     const char* const end = at + packed.size();
     while (at != end) {

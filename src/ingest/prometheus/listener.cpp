@@ -1,5 +1,7 @@
 #include "ingest/prometheus/listener.h"
 
+#include "base/request_budget.h"
+#include "base/scope_exit.h"
 #include "http/route_table.h"
 #include "ingest/http_answer.h"
 #include "ingest/prometheus/decode.h"
@@ -20,7 +22,10 @@ struct Scratch {
 
     void shrink() {
         if (message.capacity() > KEPT_BYTES_MAX) std::string().swap(message);
-        if (batch.samples.capacity() * sizeof(model::Sample) > KEPT_BYTES_MAX) batch = WireBatch();
+        if (is_large_request() || batch.samples.capacity() * sizeof(model::Sample) > KEPT_BYTES_MAX) {
+            batch = WireBatch();
+            mapper = WriteRequestMapper();
+        }
     }
 };
 
@@ -82,6 +87,7 @@ struct Handler {
         }
         const codec::Coding coding = *named == codec::Coding::identity ? codec::Coding::snappy : *named;
         thread_local Scratch scratch;
+        const ScopeExit shrink([] { scratch.shrink(); });
         scratch.batch.clear();
         if (Status status = codec::decompress(coding, request.body, limits, scratch.message); !status) {
             if (status.error().code == Code::too_large) {
@@ -90,19 +96,13 @@ struct Handler {
             }
             return refuse_write(status.error(), "compression", stats);
         }
-        if (is_v2) {
-            http::Response out = write_v2(scratch.message, request, sink, stats);
-            scratch.shrink();
-            return out;
-        }
+        if (is_v2) return write_v2(scratch.message, request, sink, stats);
         if (Status status = scratch.mapper.map(scratch.message, scratch.batch); !status)
             return refuse_write(status.error(), "malformed", stats);
         scratch.batch.tenant = request.identity.tenant;
         const Result<WriteOutcome> outcome = sink(scratch.batch);
-        http::Response out = outcome.ok() ? answer_write(*outcome, request, stats)
-                                          : refuse_write(outcome.error(), refusal_reason(outcome.error()), stats);
-        scratch.shrink();
-        return out;
+        return outcome.ok() ? answer_write(*outcome, request, stats)
+                            : refuse_write(outcome.error(), refusal_reason(outcome.error()), stats);
     }
 };
 

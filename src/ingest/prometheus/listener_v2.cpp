@@ -1,5 +1,7 @@
 #include "ingest/prometheus/listener_v2.h"
 
+#include "base/request_budget.h"
+#include "base/scope_exit.h"
 #include "ingest/http_answer.h"
 #include "ingest/prometheus/map_v2.h"
 
@@ -53,9 +55,11 @@ http::Response write_v2(std::string_view message,
                         ReceiverStats& stats) {
     thread_local Scratch scratch;
     WireBatch& batch = scratch.batch;
-    const bool unusual = batch.samples.capacity() * sizeof(model::Sample) > KEPT_BYTES_MAX ||
-                         scratch.mapper.memory_bytes() > KEPT_BYTES_MAX;
-    if (unusual) scratch = {};
+    const ScopeExit shrink([] {
+        if (is_large_request() || scratch.batch.samples.capacity() * sizeof(model::Sample) > KEPT_BYTES_MAX ||
+            scratch.mapper.memory_bytes() > KEPT_BYTES_MAX)
+            (void)std::exchange(scratch, {});
+    });
     batch.clear();
     batch.tenant = request.identity.tenant;
     if (Status status = scratch.mapper.map(message, batch); !status.ok())

@@ -2,6 +2,7 @@
 
 #include "base/bytes.h"
 #include "base/hash.h"
+#include "base/request_budget.h"
 #include "codec/protobuf.h"
 #include "ingest/prometheus/decode_histogram.h"
 
@@ -41,6 +42,7 @@ Status WriteRequestMapperV2::map(std::string_view message, WireBatch& batch) {
         series++;
     }
     if (!request.ok()) return make_error(Code::invalid, "malformed Request message after {} time series", series);
+    TRY(check_request_memory());
     size_t begin = 0;
     for (size_t i = 0; i < wire_ends_.size(); i++) {
         batch.series[i].wire = std::string_view(wire_).substr(begin, wire_ends_[i] - begin);
@@ -128,7 +130,11 @@ bool WriteRequestMapperV2::append_labels() {
         return false;
     }
     const size_t needed = wire_size_ + bytes + COPY_BYTES;
-    if (wire_.size() < needed) wire_.resize(std::max(needed, 2 * wire_.size()));
+    if (wire_.size() < needed) {
+        const size_t grown = std::max(needed, 2 * wire_.size());
+        if (!check_request_memory(grown).ok()) return false;
+        wire_.resize(grown);
+    }
     char* to = wire_.data() + wire_size_;
     for (const uint32_t ref : parts_.refs) {
         const Sized symbol = sized_[ref];

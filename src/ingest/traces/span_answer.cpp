@@ -1,5 +1,6 @@
 #include "ingest/traces/span_answer.h"
 
+#include "base/request_budget.h"
 #include "codec/otlp_spans.h"
 #include "ingest/http_answer.h"
 
@@ -35,7 +36,20 @@ http::Response text_answer(int status, std::string_view message) {
     return out;
 }
 
+/// Spans can share a string in memory, but not in the message.
+static uint64_t encoding_bytes(const model::SpanBatch& batch) {
+    constexpr uint64_t COPIES = 2;  // while its buffer grows
+    uint64_t bytes = 0;
+    for (const model::Span& span : batch.spans)
+        bytes += span.name.size() + span.status_message.size();
+    for (const model::Attribute& attribute : batch.attributes)
+        bytes += attribute.key.size() + attribute.value.text.size();
+    return COPIES * bytes;
+}
+
 Status store_spans(const SpanBuilder& spans, const SpanSink& sink, const http::Request& request, ReceiverStats& stats) {
+    if (Status fits = check_request_memory(encoding_bytes(spans.batch())); !fits.ok())
+        return report_request(std::move(fits).error(), stats);
     std::string message;
     codec::encode_otlp_spans(spans.batch(), message);
     Result<SpanOutcome> written = sink(request.identity.tenant, std::move(message));

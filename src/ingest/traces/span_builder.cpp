@@ -2,6 +2,7 @@
 
 #include "base/ascii.h"
 #include "base/bytes.h"
+#include "base/request_budget.h"
 #include "codec/otlp_value.h"
 
 namespace belfry::ingest {
@@ -111,6 +112,7 @@ uint32_t SpanBuilder::scope(uint32_t resource, std::string_view name, std::strin
 }
 
 void SpanBuilder::add(const TaggedSpan& tagged) {
+    if (!has_request_memory()) return;  // `store_spans` rejects the request
     model::Span span = tagged.span;
     Found found;
     span.attributes.begin = static_cast<uint32_t>(batch_.attributes.size());

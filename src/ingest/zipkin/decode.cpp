@@ -1,6 +1,7 @@
 #include "ingest/zipkin/decode.h"
 
 #include "base/number.h"
+#include "base/request_budget.h"
 #include "ingest/zipkin/map.h"
 
 #include <cmath>
@@ -71,7 +72,7 @@ void read_v2(const JsonView& span, SpanBuilder& to) {
     for (const std::string& key : tags.keys())
         out.tags.push_back(text_attribute(to.keep(key), text_of(tags.get(key), to)));
     const JsonView annotations = span.get("annotations");
-    for (size_t i = 0; i < annotations.size(); ++i) {
+    for (size_t i = 0; i < annotations.size() && has_request_memory(); ++i) {
         const JsonView one = annotations.at(i);
         out.events.push_back(
             {.time_ns = time_ns(one.get("timestamp")), .name = text_of(one.get("value"), to), .attributes = {}});
@@ -90,14 +91,14 @@ void read_v1(const JsonView& span, SpanBuilder& to) {
     out.duration_ns = time_ns(span.get("duration"));
     out.debug = span.bool_or("debug", false);
     const JsonView annotations = span.get("annotations");
-    for (size_t i = 0; i < annotations.size(); ++i) {
+    for (size_t i = 0; i < annotations.size() && has_request_memory(); ++i) {
         const JsonView one = annotations.at(i);
         out.annotations.push_back({.time_ns = time_ns(one.get("timestamp")),
                                    .value = text_of(one.get("value"), to),
                                    .endpoint = read_endpoint(one.get("endpoint"), to)});
     }
     const JsonView tags = span.get("binaryAnnotations");
-    for (size_t i = 0; i < tags.size(); ++i) {
+    for (size_t i = 0; i < tags.size() && has_request_memory(); ++i) {
         const JsonView one = tags.at(i);
         out.tags.push_back(
             {.attribute = text_attribute(to.keep(one.string_or("key", "")), text_of(one.get("value"), to)),
