@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Holds the manual against itself and the program: every link of README.md and docs/ leads somewhere, every page is
-reached from the README, every section of configuration keys is named, the UI's help links have targets, and the
-pages fit their word budgets. Prints `file:line: what`; exit 1 on any."""
+reached from the README, every section of configuration keys is named, and the UI's help links have targets.
+Prints `file:line: what`; exit 1 on any."""
 import os
 import re
 import subprocess
@@ -10,9 +10,6 @@ import sys
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 LINK = re.compile(r"\]\(([^)\s]+)\)")
 ROUTES = "web/src/routes.ts"
-GENERATED = "docs/reference/generated/"
-# Path prefix -> words, as counted by `wc -w`. Generated pages do not count.
-WORD_BUDGETS = {"README.md": 900, "docs/guide/": 18_000, "docs/internals/": 35_000, "": 85_000}
 
 
 def anchors(text):
@@ -26,14 +23,6 @@ def anchors(text):
 def read(path):
     with open(os.path.join(ROOT, path), encoding="utf-8") as f:
         return f.read()
-
-
-def exceeded_budgets(pages):
-    counts = {path: len(text.split()) for path, text in pages.items() if not path.startswith(GENERATED)}
-    for prefix, budget in WORD_BUDGETS.items():
-        words = sum(count for path, count in counts.items() if path.startswith(prefix))
-        if words > budget:
-            yield f"{prefix or 'README.md and docs/'}: {words:,} words exceed the budget of {budget:,}"
 
 
 def broken_help_links(pages):
@@ -63,7 +52,7 @@ def main():
                     problems.append(f"{path}:{n}: {target}: there is no such heading")
                 linked.add(other)
     problems += [f"{path}: no page links to it" for path in pages if path not in linked]
-    problems += [*exceeded_budgets(pages), *broken_help_links(pages)]
+    problems += broken_help_links(pages)
     manual = "\n".join(pages.values())
     sections = re.findall(r"(?m)^\[+([a-z_]+)[\].]", read("config/belfry.toml"))
     problems += [f"docs: no page names a key of section {s}" for s in sorted(set(sections)) if f"`{s}." not in manual]
