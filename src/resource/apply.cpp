@@ -300,6 +300,11 @@ class Planner {
             keep_manual_edit(target);
             return {};
         }
+        if (!target.index && target.owner && std::ranges::count(request_.incomplete_files, target.owner->file) > 0)
+            return make_error(Code::conflict,
+                              "{} is empty or ends within a line, so it may be truncated; restore it, or if it is "
+                              "complete, end it with a newline or write [] for no resources",
+                              target.owner->file);
         TRY(check_former_name(target));
         target.outcome = difference(references(target), kind, before, {}, true);
         draft.related.emplace_back(

@@ -59,6 +59,12 @@ bool is_shell_variable(std::string_view text) {
            name.find_first_not_of("ABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_") == std::string_view::npos;
 }
 
+/// A closing bracket ends JSON and YAML's flow style. In UTF-16, a zero byte may follow.
+bool ends_within_line(std::string_view text) {
+    const size_t last = text.find_last_not_of('\0');
+    return last != std::string_view::npos && std::string_view("\r\n]}").find(text[last]) == std::string_view::npos;
+}
+
 struct DocumentConverter {
     ResourceFiles& files;
     const std::string& path;
@@ -172,6 +178,9 @@ void ResourceFiles::parse(std::string_view text, const std::string& path, const 
         converter.write(node, schema_of_kind(schema.get("definitions"), kind->text()));
         resources.push_back({path, file, node, converter.json.take()});
     };
+    const bool is_empty = std::ranges::all_of(*documents, &YamlNode::is_null);
+    if (is_empty || ends_within_line(text)) incomplete.push_back(file);
+    if (!is_empty) has_documents = true;
     for (const YamlNode& document : *documents) {
         if (document.is_map() || document.is_scalar()) add(document);
         for (size_t i = 0; document.is_sequence() && i < document.size(); ++i)

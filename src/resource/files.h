@@ -31,6 +31,8 @@ struct ResourceFiles {
     std::vector<std::string> errors = {};      // each starts with the path, and the line if there is one
     std::vector<std::string> referenced = {};  // the paths in `{file: PATH}`
     std::string referenced_signature = {};     // of those files, taken before they were read
+    std::vector<std::string> incomplete = {};  // as `FileResource::file`: those that are empty or end within a line
+    bool has_documents = false;                // also true for `[]`, which states that there are no resources
 
     /// A file, or a directory with its subdirectories.
     void read_path(const std::string& path);

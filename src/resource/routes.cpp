@@ -209,6 +209,7 @@ Result<http::Response> apply_resources(const Service* service, const http::Reque
         {"prune", Type::boolean},
         {"force", Type::boolean},
         {"confirm_prune", Type::boolean},
+        {"incomplete_files", Type::strings},
     };
     if (!request.query.items().empty()) return make_error(Code::invalid, "options such as dry_run belong in the body");
     const JsonView given = TRY(object_body(request));
@@ -221,6 +222,9 @@ Result<http::Response> apply_resources(const Service* service, const http::Reque
                        .prune = body.bool_or("prune", false),
                        .force = body.bool_or("force", false),
                        .confirm_prune = body.bool_or("confirm_prune", false)};
+    const JsonView incomplete = body.get("incomplete_files");
+    for (size_t i = 0; i < incomplete.size(); ++i)
+        apply.incomplete_files.emplace_back(incomplete.at(i).as_string().value_or(""));
     for (size_t i = 0; i < resources.size(); ++i) {
         const JsonView one = resources.at(i);
         apply.resources.push_back(one.has("resource") && !one.has("kind")

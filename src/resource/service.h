@@ -23,9 +23,10 @@ struct ApplyRequest {
     std::vector<Input> resources;
     std::string set = {};  // owns the resources; empty for a manual edit. Sets belong to the caller's tenant.
     bool dry_run = false;
-    bool prune = false;          // deletes what the set owns and `resources` lacks
-    bool force = false;          // overwrites manual edits, and takes resources from other sets
-    bool confirm_prune = false;  // without it, pruning that would delete anything is an error
+    bool prune = false;                              // deletes what the set owns and `resources` lacks
+    bool force = false;                              // overwrites manual edits, and takes resources from other sets
+    bool confirm_prune = false;                      // without it, pruning that would delete anything is an error
+    std::vector<std::string> incomplete_files = {};  // pruning a resource that came from one of them is an error
 };
 
 /// Values are JSON with secrets masked, and empty if absent.

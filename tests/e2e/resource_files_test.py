@@ -86,9 +86,24 @@ def test_pruning_an_override_restores_the_built_in_alarm():
         # The server creates the second one only with the first monitor.
         for name in ("CPU busy", "Uptime monitor is down"):
             belfry(server, "apply", "-", text=f"{{kind: alarm, name: {name}, language: promql, expression: cups > 1}}")
-            check("is restored" in belfry(server, "apply", "-", "--prune", "--yes", text=""), name)
+            check("is restored" in belfry(server, "apply", "-", "--prune", "--yes", text="[]"), name)
             check("cups" not in belfry(server, "get", "alarm", name), name)
         check(belfry(server, "get", "all") == "", "a restored alarm counts as edited")
+
+
+def test_empty_input_prunes_nothing():
+    with Server(
+        env=QUIET
+    ) as server, tempfile.TemporaryDirectory() as directory, tempfile.TemporaryDirectory() as empty:
+        for name, text in zip("abc", (*FILE.split("---\n"), "# a placeholder")):
+            pathlib.Path(directory, name + ".yaml").write_text(text)
+        check("2 created" in belfry(server, "apply", directory, "--prune", "--yes"), "a placeholder is accepted")
+        pathlib.Path(directory, "a.yaml").write_text("")
+        for source in (directory, empty, "-"):
+            belfry(server, "apply", source, "--prune", "--yes", text="", status=2)
+        check("07:30" in belfry(server, "get", "alarms"), "the alarm was pruned")
+        pathlib.Path(directory, "a.yaml").write_text("[]")
+        check("1 deleted" in belfry(server, "apply", directory, "--prune", "--yes"), "an explicit empty list")
 
 
 def test_check_config_says_that_it_does_not_validate_resources():
@@ -123,7 +138,7 @@ def test_the_server_follows_its_directory():
             wait("the error is reported", lambda: f"{path}:6" in status_of(server)[1])
             check(status_of(server)[0] == 1 and "07:30" in belfry(server, "get", "all"), "the old version stays")
             path.write_text(FILE.split("---")[1])
-            wait("the alarm is pruned", lambda: belfry(server, "get", "alarms") == "" and status_of(server)[0] == 0)
+            wait("the error is gone", lambda: "pruning waits" in status_of(server)[1])
             path.unlink()
             check(server.request("POST", "/-/reload", headers=server.admin())[0] == 400, "an empty directory")
             check("équipe" in belfry(server, "get", "all"), "an empty directory deleted everything")
@@ -155,6 +170,13 @@ def test_a_truncated_or_briefly_missing_file_keeps_its_resources():
             expect(200, {"first", "second"})
             wait("a moved file is not reported", lambda: "pruning waits" not in status_of(server)[1])
             moved.unlink()
+            first.write_text(f"{alarm % 'first'}\n---\n{alarm % 'second'}\n")
             expect(200, {"first", "second"})
-            clock.skip(601)
-            wait("a removed file is pruned", lambda: "second" not in belfry(server, "get", "alarms"))
+            clock.skip(500)  # the earlier absence does not count
+            first.write_text(alarm % "first")
+            expect(200, {"first", "second"})
+            clock.skip(500)
+            first.write_text(alarm % "first" + "\n")  # a change does not restart the delay
+            expect(200, {"first", "second"})
+            clock.skip(101)
+            wait("a removed resource is pruned", lambda: "second" not in belfry(server, "get", "alarms"))

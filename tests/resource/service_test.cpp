@@ -48,6 +48,7 @@ struct RegistryFixture {
         REQUIRE(files.errors.empty());
         for (const FileResource& one : files.resources)
             request.resources.push_back({json_view(one.json), one.file});
+        request.incomplete_files = files.incomplete;
         const ApplyResult result = service.apply(request, caller);
         std::string out;
         for (const Problem& error : result.errors)
@@ -153,9 +154,20 @@ TEST_CASE("pruning stays within a set and a tenant, and every deletion needs con
     f.caller.tenant = "default";
     CHECK(f.apply(RED_PAGER, prune) == "cannot prune team 'ops': 'ops' is still used by pager 'red'\n");
     CHECK(f.apply(OPS_TEAM, prune).starts_with("pruning would delete pager 'red' (a.yaml);"));
-    CHECK(f.apply("", prune).starts_with("pruning would delete "));
-    CHECK(f.apply("", {.set = "git", .prune = true, .confirm_prune = true}) == "deleted red;deleted ops;");
+    CHECK(f.apply("[]", prune).starts_with("pruning would delete "));
+    CHECK(f.apply("[]", {.set = "git", .prune = true, .confirm_prune = true}) == "deleted red;deleted ops;");
     CHECK(f.service.list(tests::pager_team_kind(), f.caller).value().size() == 2);
+}
+
+TEST_CASE("an empty or truncated file prunes nothing") {
+    RegistryFixture f;
+    const ApplyRequest prune{.set = "git", .prune = true, .confirm_prune = true};
+    CHECK(f.apply("kind: team\nname: dev\n---\nkind: team\nname: ops", prune) == "created dev;created ops;");
+    const uint64_t records = f.records();
+    for (const char* text : {"", " \n", "# generated\n", "---\n", "kind: team\nname: de"})
+        CHECK_MESSAGE(f.apply(text, prune).starts_with("cannot prune team '"), text);
+    CHECK(f.records() == records);
+    CHECK(f.apply("kind: team\nname: dev\n", prune) == "unchanged dev;deleted ops;");
 }
 
 TEST_CASE("an apply is planned again when a concurrent change overtakes it") {

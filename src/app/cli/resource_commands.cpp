@@ -52,7 +52,14 @@ Result<std::string> exported_resources(const config::CommandLine& line, const Re
 std::string apply_body(const config::CommandLine& line, const resource::ResourceFiles& files) {
     JsonWriter json;
     json.begin_object().field("set", line.resource_set).field("dry_run", line.dry_run).field("prune", line.prune);
-    json.field("force", line.force).field("confirm_prune", line.confirmed).key("resources").begin_array();
+    json.field("force", line.force).field("confirm_prune", line.confirmed);
+    if (line.prune && !files.incomplete.empty()) {
+        json.key("incomplete_files").begin_array();
+        for (const std::string& file : files.incomplete)
+            json.string(file);
+        json.end_array();
+    }
+    json.key("resources").begin_array();
     for (const resource::FileResource& one : files.resources)
         json.begin_object().field("file", one.file).key("resource").raw(one.json).end_object();
     return json.end_array().end_object().take();
@@ -140,8 +147,10 @@ Result<Outcome> apply_files(const config::CommandLine& line, const Remote& remot
     if (!line.tenant.empty()) reject_other_tenants(line.tenant, files);
     if (!files.errors.empty())
         return rejected_apply(fmt::format("{}\n", fmt::join(files.errors, "\n")), files.errors.size());
-    if (files.resources.empty() && !line.prune)
-        return make_error(Code::invalid, "found no resources in {}", fmt::join(line.files, ", "));
+    // A failed template step or checkout produces no input, which must not prune the whole set.
+    if (line.prune ? !files.has_documents : files.resources.empty())
+        return make_error(Code::invalid, "found no resources in {}{}", fmt::join(line.files, ", "),
+                          line.prune ? "; to delete all resources of the set, apply the empty list []" : "");
 
     const http::ClientResponse response = TRY(request_resources(line, remote, "/apply", apply_body(line, files)));
     const Result<JsonView> body = JsonView::parse(response.body);

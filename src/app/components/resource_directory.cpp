@@ -2,15 +2,12 @@
 
 #include "base/file_signature.h"
 #include "base/log.h"
-#include "base/text.h"
 #include "resource/files.h"
-#include "resource/ownership.h"
 #include "resource/references.h"
 #include "resource/schema.h"
 #include "resource/service.h"
 
 #include <algorithm>
-#include <set>
 #include <utility>
 
 namespace belfry::app {
@@ -29,32 +26,13 @@ std::vector<FileFinding> directory_rejection(const std::string& directory, const
                      DIRECTORY_SET, directory)}};
 }
 
-/// The files that own resources but no longer define any. None if the request deletes nothing, as after moving a file.
-std::set<std::string> files_to_prune(const resource::Service& service,
-                                     const catalog::Snapshot& snapshot,
-                                     resource::ApplyRequest request,
-                                     const http::Identity& author) {
-    std::set<std::string> out;
-    const auto records = snapshot.documents(resource::OwnerRecord::KIND);
-    for (const auto& entry : *records) {
-        const resource::OwnerRecord owner = resource::OwnerRecord::from_document(*entry.second);
-        if (owner.set == request.set && owner.set_tenant == author.tenant) out.insert(owner.file);
-    }
-    for (const resource::Input& input : request.resources)
-        out.erase(input.file);
-    if (out.empty()) return out;
-    request.dry_run = true;
-    const resource::ApplyResult plan = service.apply(request, author);
-    if (std::ranges::none_of(plan.changes, [](const resource::Difference& one) { return one.operation == "deleted"; }))
-        out.clear();
-    return out;
-}
-
-FileFinding delayed_prune_warning(const std::string& path) {
-    return {FileFinding::Kind::ignored, path,
-            fmt::format("the file is missing or defines no resources; pruning waits until the directory is unchanged "
-                        "for {} minutes",
-                        PRUNE_GRACE_MINUTES)};
+FileFinding delayed_prune_warning(const std::string& directory, const std::vector<resource::Difference>& missing) {
+    const resource::Difference& first = missing.front();
+    return {
+        FileFinding::Kind::ignored, directory,
+        fmt::format("the files lack {} '{}'{}; pruning waits for {} minutes, in case a file is incomplete", first.kind,
+                    first.name, missing.size() > 1 ? fmt::format(" and {} more", missing.size() - 1) : "",
+                    PRUNE_GRACE_MINUTES)};
 }
 
 }  // namespace
@@ -97,8 +75,9 @@ void ResourceDirectoryComponent::watch() {
 std::vector<FileFinding> ResourceDirectoryComponent::apply() {
     const resource::Service& service = catalog_.resources();
     resource::ResourceFiles files{.schema = resource::json_view(resource::json_schema(service.kinds()))};
-    const std::string earlier_signature = std::exchange(applied_signature_, signature());
-    const int64_t due_ms = std::exchange(retry_at_ms_, INT64_MAX);
+    applied_signature_ = signature();
+    retry_at_ms_ = INT64_MAX;
+    const std::map<std::string, int64_t> earlier_prune_at_ms = std::exchange(prune_at_ms_, {});
     applied_.clear();
     files.read_path(directory_);
     applied_signature_ += files.referenced_signature;
@@ -107,31 +86,42 @@ std::vector<FileFinding> ResourceDirectoryComponent::apply() {
 
     resource::ApplyRequest request{.set = std::string(DIRECTORY_SET), .prune = true};
     request.confirm_prune = !files.resources.empty();  // an empty directory may be a missing mount
+    request.incomplete_files = files.incomplete;
     for (const resource::FileResource& one : files.resources)
         request.resources.push_back({resource::json_view(one.json), one.file});
     const http::Identity author{.role = http::Role::admin, .user = "server.resources_dir"};
 
-    // A file may be missing only during a checkout, and recreating its resources would change IDs and heartbeat URLs.
-    const int64_t now_ms = shared_.clock.monotonic_ms();
-    const bool is_waiting = earlier_signature == applied_signature_ && due_ms != INT64_MAX;
-    const int64_t prune_at_ms = is_waiting ? due_ms : now_ms + PRUNE_GRACE_MINUTES * 60'000;
-    const auto snapshot = catalog_.catalog().snapshot();
-    std::vector<FileFinding> out;
-    for (const std::string& file : files_to_prune(service, *snapshot, request, author)) {
-        const std::string path = fmt::format("{}/{}", directory_, file);
-        if (const Result<std::string> text = read_text(path, resource::FILE_BYTES_MAX); text.ok() && text->empty())
-            return directory_rejection(directory_,
-                                       path + ": the file is empty; restore it, or remove it to delete its resources");
-        if (request.confirm_prune && now_ms < prune_at_ms) out.push_back(delayed_prune_warning(path));
-    }
-    request.prune = out.empty();
-    if (!request.prune) retry_at_ms_ = prune_at_ms;
-
-    const resource::ApplyResult result = service.apply(request, author);
     const auto describe = [&](const resource::Problem& problem) {
         return files.describe(problem.index.value_or(SIZE_MAX), problem.field, problem.message);
     };
+
+    request.dry_run = true;
+    resource::ApplyResult plan = service.apply(request, author);
+    if (!plan.errors.empty()) return directory_rejection(directory_, describe(plan.errors.front()));
+    request.dry_run = false;
+
+    // A file may be missing or cut short while it is written, and recreating its resources would change their IDs and
+    // heartbeat URLs.
+    std::vector<resource::Difference> missing = std::move(plan.changes);
+    std::erase_if(missing, [](const resource::Difference& one) { return one.operation != "deleted"; });
+    const int64_t now_ms = shared_.clock.monotonic_ms();
+    int64_t all_due_ms = now_ms;
+    for (const resource::Difference& one : missing) {
+        const std::string key = catalog::name_key(one.kind, one.tenant, one.name);
+        const auto known = earlier_prune_at_ms.find(key);
+        prune_at_ms_[key] = known != earlier_prune_at_ms.end() ? known->second : now_ms + PRUNE_GRACE_MINUTES * 60'000;
+        all_due_ms = std::max(all_due_ms, prune_at_ms_[key]);
+    }
+    std::vector<FileFinding> out;
+    if (request.confirm_prune && now_ms < all_due_ms) {
+        request.prune = false;
+        retry_at_ms_ = all_due_ms;
+        out.push_back(delayed_prune_warning(directory_, missing));
+    }
+
+    const resource::ApplyResult result = service.apply(request, author);
     if (!result.errors.empty()) return directory_rejection(directory_, describe(result.errors.front()));
+    if (request.prune) prune_at_ms_.clear();
     if (result.has_written) log_info("app", "applied the resource directory", {{"directory", directory_}});
     for (const resource::Difference& change : result.changes)
         if (change.operation != "deleted") applied_.push_back({change.kind, change.tenant, change.name});

@@ -6,6 +6,7 @@
 #include "app/periodic.h"
 
 #include <cstdint>
+#include <map>
 #include <memory>
 #include <mutex>
 #include <optional>
@@ -15,7 +16,7 @@
 namespace belfry::app {
 
 /// Applies `server.resources_dir` when this node becomes the leader, when the files change, when one of their
-/// resources is deleted, and on a reload.
+/// resources is deleted, and on a reload. It prunes only what has been missing from the files for ten minutes.
 class ResourceDirectoryComponent final : public Component {
   public:
     ResourceDirectoryComponent(Shared& shared, CatalogComponent& catalog)
@@ -41,14 +42,15 @@ class ResourceDirectoryComponent final : public Component {
     Shared& shared_;
     CatalogComponent& catalog_;
     const std::string directory_;
-    std::mutex apply_mutex_;  // guards the six below
+    std::mutex apply_mutex_;  // guards the seven below
     std::vector<AppliedResource> applied_;
     std::weak_ptr<const catalog::Snapshot> checked_snapshot_;
     std::vector<std::string> referenced_;
     std::string seen_signature_;
     std::string applied_signature_;
     int64_t retry_at_ms_ = 0;
-    mutable std::mutex mutex_;  // guards findings_
+    std::map<std::string, int64_t> prune_at_ms_;  // monotonic; by the `name_key` of each resource that the files lack
+    mutable std::mutex mutex_;                    // guards findings_
     std::vector<FileFinding> findings_;
     std::optional<Periodic> watcher_;
 };

@@ -380,6 +380,8 @@ export type ApplyRequest = {
   prune?: boolean;
   force?: boolean;
   confirm_prune?: boolean;
+  /** Files that may be truncated. Pruning a resource that came from one of them is an error. */
+  incomplete_files?: string[];
 };
 
 export type ApplyResult = {
