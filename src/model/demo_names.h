@@ -1,5 +1,6 @@
 #pragma once
 
+#include "model/alarm.h"
 #include "model/entity.h"
 
 #include <algorithm>
@@ -14,9 +15,16 @@ inline constexpr std::string_view DEMO_NAMES[] = {
     "demo-shop-4",         "demo-db-1",      "demo-cache-1",  "demo-backup-1",
 };
 
-/// Whether a label marks demo data. An aggregate may have kept only the service, the job or the instance.
+/// The resource attribute of the demo's spans, and the metadata of its bodies, whose value is `DEMO_ENVIRONMENT`.
+inline constexpr const char* DEMO_ATTRIBUTE = "deployment.environment.name";
+
+/// Whether a label has the value that is reserved for the demo. Users' data can have the label demo="true" too.
+[[nodiscard]] inline bool has_demo_environment(const Dimensions& labels) {
+    return std::ranges::any_of(labels, [](const auto& label) { return label.second == DEMO_ENVIRONMENT; });
+}
+
+/// Whether a label has one of the demo's names, which a real service or host can share.
 [[nodiscard]] inline bool is_demo_label(std::string_view name, std::string_view value) {
-    if (value == DEMO_ENVIRONMENT || (name == "demo" && value == "true")) return true;
     if (name == "job" && (value == "demo/orders" || value == "demo/returns")) return true;
     return std::ranges::count(DEMO_NAMES, host_without_port(value.substr(value.find('/') + 1))) > 0;
 }

@@ -1,5 +1,6 @@
 #include "notify/demo_alarms.h"
 
+#include "base/json.h"
 #include "model/demo_names.h"
 
 #include <algorithm>
@@ -7,10 +8,20 @@
 namespace belfry::notify {
 
 bool is_demo_alarm(const catalog::Catalog& catalog, const model::Alarm& alarm) {
-    if (alarm.tenant != model::DEFAULT_TENANT || !catalog.snapshot()->settings.contains("demo")) return false;
-    const auto is_demo = [](const model::Dimensions& labels) {
-        return std::ranges::any_of(labels,
-                                   [](const auto& label) { return model::is_demo_label(label.first, label.second); });
+    if (alarm.tenant != model::DEFAULT_TENANT) return false;
+    const auto snapshot = catalog.snapshot();
+    const auto setting = snapshot->settings.find("demo");
+    if (setting == snapshot->settings.end()) return false;
+    const auto is_demo = [&](const model::Dimensions& labels) {
+        if (model::has_demo_environment(labels)) return true;
+        bool has_name = false;
+        for (const auto& [name, value] : labels) {
+            if (name == model::ENTITY_ENVIRONMENT_LABEL && !value.empty()) return false;
+            has_name = has_name || model::is_demo_label(name, value);
+        }
+        if (!has_name) return false;
+        const Result<JsonView> demo = JsonView::parse(setting->second);
+        return demo.ok() && alarm.created_ms >= demo->int_or("since_ms", 0);
     };
     return is_demo(alarm.labels) ||
            (!alarm.metrics.empty() &&

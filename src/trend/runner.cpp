@@ -3,6 +3,7 @@
 #include "base/checksummed_file.h"
 #include "base/corruption.h"
 #include "base/log.h"
+#include "model/demo_names.h"
 #include "model/span_parts.h"
 #include "trend/stats.h"
 
@@ -26,7 +27,7 @@ bool is_demo(const model::SpanBatch& batch) {
     if (batch.resources.empty()) return false;
     const auto attributes = batch.attributes_of(batch.resources.front().attributes);
     return std::any_of(attributes.begin(), attributes.end(), [](const model::Attribute& attribute) {
-        return attribute.key == "demo" && attribute.value.text == "true";
+        return attribute.key == model::DEMO_ATTRIBUTE && attribute.value.text == model::DEMO_ENVIRONMENT;
     });
 }
 

@@ -7,6 +7,7 @@ import time
 from cluster_test import wait
 from entities_test import listed
 from harness import BINARY, Server, check
+from releases_test import API, call
 
 
 def run(server, *arguments, code=0):
@@ -145,3 +146,29 @@ def test_the_demo_fills_an_hour_survives_kill_9_and_goes_without_trace():
             s.start()
         run(s, "demo")
         check(s.query('up{demo="true"}'), "and it can be started again")
+
+
+def test_the_demo_leaves_real_data_with_its_label_or_names():
+    now_ns = str(time.time_ns())
+    labels = {"demo": "true", "instance": "demo-db-1"}
+    span = {"traceId": "1" * 32, "spanId": "1" * 16, "name": "real"}
+    span |= {"startTimeUnixNano": now_ns, "endTimeUnixNano": now_ns}
+    resource = {"attributes": [{"key": "demo", "value": {"stringValue": "true"}}]}
+    with Server() as s:
+
+        def alarm_ids():
+            return [one["id"] for one in call(s, "GET", API + "alarms")["alarms"] if one["name"] == "real"]
+
+        check(s.write([({"__name__": "real", **labels}, [(int(now_ns[:-6]), 1.0)])])[0] == 204, "the sample")
+        call(s, "POST", "/loki/api/v1/push", {"streams": [{"stream": labels, "values": [[now_ns, "real"]]}]}, 204)
+        call(s, "POST", "/v1/traces", {"resourceSpans": [{"resource": resource, "scopeSpans": [{"spans": [span]}]}]})
+        definition = {"name": "real", "language": "promql", "expression": "sum by (demo) (real)", "interval_ms": 1000}
+        call(s, "POST", API + "alarm-definitions", definition, 201)
+        alarms = wait("the alarm", alarm_ids)
+        run(s, "demo")
+        run(s, "demo", "--remove")
+        check([one["metric"]["__name__"] for one in s.query('{demo="true"}')] == ["real"], s.query('{demo="true"}'))
+        streams = call(s, "GET", '/loki/api/v1/query_range?query={demo="true"}')["data"]["result"]
+        check([value[1] for stream in streams for value in stream["values"]] == ["real"], streams)
+        call(s, "GET", "/jaeger/api/traces/" + span["traceId"])
+        check(alarm_ids() == alarms, "the alarm was deleted")

@@ -10,8 +10,10 @@ TEST_CASE("demo alarms notify only the demo's receiver, and only while the demo 
     f.ring("before", {{"demo", "true"}});
     REQUIRE(f.changes->make(belfry::catalog::Setting{.name = "demo", .json = "{}"}, "t").ok());
     f.ring("real", {{"service", "demo-portal"}});
+    f.ring("labeled", {{"demo", "true"}});
+    f.ring("namesake", {{"environment", "production"}, {"service", "demo-cart"}});
     f.pass(0);
-    CHECK(f.network.seen.size() == 2);
+    CHECK(f.network.seen.size() == 4);
     for (const auto& request : std::exchange(f.network.seen, {}))
         CHECK(request.target == "/path");
 

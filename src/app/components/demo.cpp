@@ -1,6 +1,7 @@
 #include "app/components/demo.h"
 
 #include "model/demo_names.h"
+#include "notify/demo_alarms.h"
 
 namespace belfry::app {
 namespace {
@@ -31,7 +32,11 @@ Status DemoComponent::open() {
             [this](const model::Matchers& matchers) {
                 return uses_.metrics.erase(model::DEFAULT_TENANT, matchers, model::ALL_TIMES);
             },
-        .erase_spans = [this] { return uses_.traces.erase(model::DEFAULT_TENANT, {.key = "demo", .value = "true"}); },
+        .erase_spans =
+            [this] {
+                return uses_.traces.erase(model::DEFAULT_TENANT, {.key = model::DEMO_ATTRIBUTE,
+                                                                  .value = std::string(model::DEMO_ENVIRONMENT)});
+            },
         .erase_lines =
             [this](const model::Matchers& matchers) {
                 return uses_.logs.erase(model::DEFAULT_TENANT, {.streams = matchers,
@@ -73,14 +78,13 @@ Status DemoComponent::tidy(std::string_view by) {
     alarm::Desk& desk = uses_.alarms.desk();
     TRY(desk.remove_orphans());
     for (const alarm::AlarmPtr& alarm : uses_.alarms.store().alarms(model::DEFAULT_TENANT)) {
-        const bool of_demo = std::any_of(alarm->labels.begin(), alarm->labels.end(), [](const auto& label) {
-            return model::is_demo_label(label.first, label.second);
-        });
-        if (!of_demo) continue;
+        if (!notify::is_demo_alarm(uses_.catalog.catalog(), *alarm)) continue;
         if (Status gone = desk.remove(model::DEFAULT_TENANT, alarm->id, by);
             !gone.ok() && gone.error().code != Code::not_found)
             return gone;
     }
+    const auto snapshot = uses_.catalog.catalog().snapshot();
+    if (snapshot->document(catalog::NOTIFICATION_METHOD, DemoDefinitions::METHOD_ID, model::DEFAULT_TENANT)) return {};
     return uses_.notifications.engine().forget_deliveries(DemoDefinitions::METHOD_ID);
 }
 

@@ -3,6 +3,8 @@
 #include "app/demo/demo.h"
 #include "base/log.h"
 
+#include <algorithm>
+
 namespace belfry::app {
 namespace {
 
@@ -29,7 +31,7 @@ void DemoTopicComponent::every_second() {
     else if (is_on && shared_.clock.monotonic_ms() >= next_feed_ms_)
         done = feed(*topic, STEP_ORDERS);
     else if (!is_on && topic)
-        done = remove();
+        done = remove(*topic);
     if (!done.ok() && !may_pass(done.error().code))
         log_warn("app", "cannot update the demo topic", {{"error", done.error().message}});
 }
@@ -72,9 +74,11 @@ Status DemoTopicComponent::feed(const kafka::Topic& topic, uint64_t orders) {
     return kafka_.broker().save_offsets({topic.info.tenant, GROUP}, committed);
 }
 
-Status DemoTopicComponent::remove() {
+Status DemoTopicComponent::remove(const kafka::Topic& topic) {
     kafka::Broker& broker = kafka_.broker();
-    TRY(broker.forget_group({std::string(model::DEFAULT_TENANT), GROUP}));
+    const kafka::GroupKey group{std::string(model::DEFAULT_TENANT), GROUP};
+    const auto is_of_topic = [&](const auto& offset) { return offset.first.topic == topic.info.id; };
+    if (std::ranges::all_of(broker.offsets_of(group), is_of_topic)) TRY(broker.forget_group(group));
     TRY(broker.remove_topic(model::DEFAULT_TENANT, TOPIC));
     // The kafka_* series about both.
     for (const auto& [label, value] : {std::pair("topic", TOPIC), std::pair("consumergroup", GROUP)}) {

@@ -20,7 +20,7 @@ class DemoTopicComponent final : public Component {
   private:
     [[nodiscard]] Status create();
     [[nodiscard]] Status feed(const kafka::Topic& topic, uint64_t orders);
-    [[nodiscard]] Status remove();
+    [[nodiscard]] Status remove(const kafka::Topic& topic);
 
     Shared& shared_;
     datapath::Metrics& metrics_;

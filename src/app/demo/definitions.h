@@ -13,7 +13,7 @@ namespace belfry::app {
 
 /// What the demo defines beside its samples, so that every page has something to show: dashboards, alarm definitions, a
 /// notification method and a silence, an anomaly monitor, targets, rules. All of it has ids of its own and is found by
-/// them again; what people change in it goes with it.
+/// them again. A definition that a user has edited, or has applied from a file, is that user's.
 class DemoDefinitions {
   public:
     struct Parts {
@@ -27,7 +27,7 @@ class DemoDefinitions {
 
     /// `address`: where this server answers on this machine, host:port. Makes what is missing, leaves the rest.
     [[nodiscard]] Status make(const std::string& address, std::string_view by);
-    /// Removes all of it, also what only a part of `make` has created.
+    /// Removes what is still the demo's, also after an incomplete `make`. The receiver stays while something uses it.
     [[nodiscard]] Status remove(std::string_view by);
 
     static constexpr std::string_view METHOD_ID = notify::DEMO_RECEIVER_ID;

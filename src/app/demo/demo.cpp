@@ -6,11 +6,13 @@
 #include "app/demo/shop_trends.h"
 #include "base/json.h"
 #include "base/log.h"
+#include "model/entity.h"
 
 namespace belfry::app {
 namespace {
 
 constexpr const char* SETTING = "demo";
+constexpr const char* LOG_ENVIRONMENT_LABEL = "deployment_environment_name";
 constexpr int64_t BODIES_MS = 10 * 60'000;  // older payments have no bodies, for each is a write of its own
 constexpr int64_t FILL_STEPS = 12;          // steps of one batch: two minutes, about 20,000 samples
 
@@ -20,8 +22,12 @@ std::string setting_json(int64_t since_ms, bool filled) {
     return json.take();
 }
 
-Result<model::Matchers> of_demo() {
-    return model::Matchers{TRY(model::Matcher::make(model::Matcher::Op::equal, "demo", "true"))};
+/// Users' data can have the label demo="true" too, so only the reserved environment identifies the demo's.
+Result<model::Matchers> of_demo(const char* environment_label) {
+    using model::Matcher;
+    return model::Matchers{
+        TRY(Matcher::make(Matcher::Op::equal, "demo", "true")),
+        TRY(Matcher::make(Matcher::Op::equal, environment_label, std::string(model::DEMO_ENVIRONMENT)))};
 }
 
 /// The first step at or after `time_ms`.
@@ -125,11 +131,14 @@ std::optional<std::string> Demo::exposition(std::string_view exporter) const {
 Status Demo::erase() {
     if (parts_.erase_spans) TRY(parts_.erase_spans());
     TRY(erase_lines());
-    return parts_.erase(TRY(of_demo()));
+    // The service graph has the environments of both ends, and log metrics have the labels of their streams.
+    for (const char* label : {"environment", "client_environment", "server_environment", LOG_ENVIRONMENT_LABEL})
+        TRY(parts_.erase(TRY(of_demo(label))));
+    return {};
 }
 
 Status Demo::erase_lines() {
-    return parts_.erase_lines ? parts_.erase_lines(TRY(of_demo())) : Status();
+    return parts_.erase_lines ? parts_.erase_lines(TRY(of_demo(LOG_ENVIRONMENT_LABEL))) : Status();
 }
 
 void Demo::launch(int64_t since_ms, bool filled) {

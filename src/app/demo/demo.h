@@ -38,7 +38,7 @@ class Demo final : public api::DemoControl {
         ingest::LogSink* lines = nullptr;
         /// Removes every sample of the series that fit, of the default tenant; returns when nobody sees them any more.
         std::function<Status(const model::Matchers&)> erase;
-        /// Removes all traces that have demo="true" in a resource, and bodies with it. May be empty.
+        /// Removes all traces and bodies of the demo's environment. May be empty.
         std::function<Status()> erase_spans = {};
         /// Removes the lines of all sources that fit. May be empty.
         std::function<Status(const model::Matchers&)> erase_lines = {};

@@ -4,6 +4,7 @@
 #include "base/hash.h"
 #include "codec/otlp_spans.h"
 #include "ingest/traces/span_builder.h"
+#include "model/demo_names.h"
 #include "model/entity.h"
 
 #include <cmath>
@@ -117,7 +118,7 @@ uint32_t Story::resource_of(const Service& service) {
          text_attribute("service.instance.id", keep(fmt::format("demo-shop-{}:{}", host, service.port))),
          text_attribute("host.name", keep(fmt::format("demo-shop-{}", host))),
          text_attribute("telemetry.sdk.language", service.language), text_attribute("demo", "true"),
-         text_attribute("deployment.environment.name", model::DEMO_ENVIRONMENT)});
+         text_attribute(model::DEMO_ATTRIBUTE, model::DEMO_ENVIRONMENT)});
 }
 
 model::SpanId Story::span(const What& what, const Inside& inside) {
@@ -195,7 +196,10 @@ Attribute Story::body(const char* type, std::string content) {
     if (bodies_ != nullptr) {
         model::Blob& blob = bodies_->emplace_back();
         blob.key = key;
-        blob.metadata = {{"blob-type", type}, {"content-type", "application/json"}, {"demo", "true"}};
+        blob.metadata = {{"blob-type", type},
+                         {"content-type", "application/json"},
+                         {"demo", "true"},
+                         {model::DEMO_ATTRIBUTE, std::string(model::DEMO_ENVIRONMENT)}};
         blob.content = std::move(content);
     }
     return text_attribute(keep(fmt::format("{}-blob", type)), key);

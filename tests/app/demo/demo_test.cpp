@@ -61,7 +61,8 @@ struct Fixture {
                         .write = [this](const ingest::WireBatch& batch) { return recorder.write(batch); },
                         .erase = [this](const model::Matchers& matchers) -> Status {
                             if (erase_fails) return make_error(Code::unavailable, "no");
-                            erased += matchers[0].to_string();
+                            for (const model::Matcher& matcher : matchers)
+                                erased += matcher.to_string() + " ";
                             return {};
                         }});
     }
@@ -113,7 +114,9 @@ TEST_CASE("a removed demo leaves neither samples nor a setting") {
     Fixture f;
     REQUIRE(f.demo->start("admin").ok());
     REQUIRE(f.demo->remove("admin").ok());
-    CHECK(f.erased == "demo=\"true\"");
+    CHECK(f.erased == R"(demo="true" environment="belfry-demo" demo="true" client_environment="belfry-demo" )"
+                      R"(demo="true" server_environment="belfry-demo" )"
+                      R"(demo="true" deployment_environment_name="belfry-demo" )");
     CHECK(f.setting().empty());
     CHECK_FALSE(f.demo->state().running);
     CHECK(f.demo->remove("admin").ok());
@@ -153,6 +156,36 @@ TEST_CASE("the demo defines something for every page, and takes all of it away")
     CHECK(f.catalog->snapshot()->dashboards.empty());
     CHECK_FALSE(std::filesystem::exists(rules));
     CHECK(definitions.remove("admin").ok());
+}
+
+TEST_CASE("the demo neither overwrites nor removes what a user has defined or edited") {
+    Fixture f;
+    DemoDefinitions definitions(
+        {.clock = f.clock, .catalog = *f.catalog, .changes = f.changes, .rule_file = f.dir.file("r.yml")});
+    const auto all = [&](std::string_view kind) { return f.catalog->snapshot()->documents(kind); };
+    const auto edit_first = [&](std::string_view kind) {
+        f.clock.advance_ms(1);
+        return f.changes.save_document(*all(kind)->begin()->second, "ann").value();
+    };
+    const std::string own = R"({"format":1,"title":"Ours","panels":[]})";
+    REQUIRE(f.changes.save_dashboard({"demo-orders", "default", 0, own, "ann"}).ok());
+    REQUIRE(definitions.make("127.0.0.1:2353", "ann").ok());
+    REQUIRE(f.changes.save_dashboard({"demo-services", "default", 1, own, "ann"}).ok());
+    const catalog::Document alarm = edit_first(catalog::ALARM_DEFINITION);
+    const catalog::Document job = edit_first(catalog::SCRAPE_JOB);
+
+    REQUIRE(definitions.make("127.0.0.1:9999", "ann").ok());
+    REQUIRE(definitions.remove("ann").ok());
+    CHECK(f.catalog->snapshot()->dashboards.size() == 2);
+    REQUIRE(all(catalog::SCRAPE_JOB)->size() == 1);
+    CHECK(all(catalog::SCRAPE_JOB)->begin()->second->json.find("127.0.0.1:2353") != std::string::npos);
+    CHECK(all(catalog::SCRAPE_JOB)->contains(job.id));
+    CHECK(all(catalog::ALARM_DEFINITION)->size() == 1);
+    CHECK(all(catalog::NOTIFICATION_METHOD)->size() == 1);  // the edited alarm uses it
+
+    REQUIRE(f.changes.remove_document(alarm.kind, alarm.id, alarm.tenant, "ann").ok());
+    REQUIRE(definitions.remove("ann").ok());
+    CHECK(all(catalog::NOTIFICATION_METHOD)->empty());
 }
 
 TEST_CASE("a start that is refused says why and leaves nothing") {

@@ -64,8 +64,8 @@ export function DemoTab() {
               </div>
               <p class="small dim">
                 The demo adds samples, alarms, dashboards, rules, targets and its own notification
-                receiver. Each has the label demo="true" or “Demo” in its name, and all are removed
-                together.
+                receiver. Removing it leaves your own data, and the definitions that you have
+                edited.
               </p>
               <div class="prow">
                 {!d.running && (
