@@ -41,6 +41,7 @@ Result<std::vector<ScheduledCheck>> load_checks(const AgentConfig& config,
                                .files_max = config.files_max};
     std::vector<ScheduledCheck> out;
     std::set<std::string> system;
+    DeviceFilter excluded;
     for (const std::string& path : TRY(check_files(config))) {
         const std::string text = TRY(read_text(path, FILE_BYTES_MAX).context("checks"));
         Result<CheckFile> file = parse_checks(text, path, context);
@@ -52,6 +53,7 @@ Result<std::vector<ScheduledCheck>> load_checks(const AgentConfig& config,
             continue;
         }
         system.merge(file->system);
+        excluded.merge(std::move(file->excluded));
         std::move(file->warnings.begin(), file->warnings.end(), std::back_inserter(warnings));
         for (const CheckInstance& instance : file->checks) {
             Result<ScheduledCheck> check = make_check(instance, context, warnings);
@@ -65,7 +67,7 @@ Result<std::vector<ScheduledCheck>> load_checks(const AgentConfig& config,
     if (config.system_metrics) system.clear();  // all of them
     if (config.system_metrics || !system.empty())
         out.push_back({"system", "agent.system_metrics", config.interval_ms,
-                       make_system_check(clock, context.hostname, "", std::move(system))});
+                       make_system_check(clock, context.hostname, "", std::move(system), std::move(excluded))});
     if (out.size() > config.checks_max)
         return make_error(Code::exhausted, "{} checks are configured, the limit is {} (agent.checks_max)", out.size(),
                           config.checks_max);

@@ -18,8 +18,6 @@ uint64_t rejected_items_total() {
     for (const CounterFamily* dropped : {&forward::samples_dropped, &forward::lines_dropped, &forward::spans_dropped})
         for (const auto& [labels, count] : dropped->values())
             if (labels.back() == "refused" || labels.back() == "too_large") total += count;
-    for (const auto& [labels, count] : forward::records_given_up.values())
-        total += count;  // from an overflowing backlog; each had at least one item
     return total;
 }
 

@@ -1,6 +1,7 @@
 #include "base/yaml_fields.h"
 
 #include "base/number.h"
+#include "base/setting_names.h"
 #include "base/text.h"
 
 namespace belfry {
@@ -155,6 +156,8 @@ Status YamlFields::finish(std::vector<std::string>* warnings) {
                               what_, key, *near);
         if (warnings == nullptr)
             return make_error(Code::invalid, "line {}: {} has no key \"{}\"", item.first.line(), what_, key);
+        if (controls_data_flow(key))
+            return make_error(Code::invalid, "line {}: {} of a {} is not supported", item.first.line(), key, what_);
         warnings->push_back(
             fmt::format("line {}: unknown key {} of a {}; it is ignored", item.first.line(), key, what_));
     }

@@ -86,7 +86,11 @@ Result<int64_t> AgentClient::send_heartbeat(http::FetchConnection& connection) {
     // An older server has no registry, but accepts this agent's telemetry.
     if (response.status == 404 || response.status == 405) return BACKOFF_MS_MAX;
     if (response.status != 200) return rejection_of(response);
-    const JsonView json = TRY(JsonView::parse(response.body));
+    // Another server's 200 must not discard the monitors or their results.
+    const Result<JsonView> parsed = JsonView::parse(response.body);
+    if (!parsed.ok() || !parsed->has("heartbeat_ms"))
+        return make_error(Code::unavailable, "HTTP 200 (not from Belfry)");
+    const JsonView& json = *parsed;
     if (!is_registered_.exchange(true)) has_registered_.raise();
     if (parts_.acknowledge && !heartbeat.results.empty()) parts_.acknowledge(heartbeat.results.back().sequence);
     has_backlog_ = heartbeat.results.size() == HEARTBEAT_RESULTS_MAX;

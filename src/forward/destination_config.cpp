@@ -5,6 +5,7 @@
 #include "base/yaml.h"
 #include "codec/relabel_config.h"
 #include "forward/path_tokens.h"
+#include "forward/uplink/format.h"
 #include "http/connection_config.h"
 #include "http/url.h"
 #include "http/url_parts.h"
@@ -17,6 +18,7 @@ namespace {
 constexpr std::string_view SAMPLES = "remote_write";
 constexpr std::string_view SPANS = "belfry_traces";  // Belfry's own sections
 constexpr std::string_view LINES = "belfry_logs";
+constexpr std::string_view MAP_KEYS[] = {"basic_auth", "authorization", "headers", "http_headers", "metadata_config"};
 constexpr uint64_t FILE_BYTES_MAX = 16 << 20;
 constexpr int64_t DURATION_MS_MAX = 86'400'000;
 // A bucket bills each request, so an object ends by size or after a minute.
@@ -65,6 +67,9 @@ class EntryReader {
     Result<DestinationConfig> read(const YamlNode& map);
 
   private:
+    [[nodiscard]] static Error unsupported(const YamlNode& key, std::string_view where) {
+        return at(key, fmt::format("{} of {} is not supported", key.text(), where));
+    }
     void pass_over(const YamlNode& key, std::string_view where) {
         warnings_.push_back(fmt::format("line {}: {} of {} is not supported", key.line(), key.text(), where));
     }
@@ -101,7 +106,7 @@ Status EntryReader::read_basic_auth(const YamlNode& map) {
         else if (key.text() == "password_file")
             password.file = TRY(path_of(value, key.text()));
         else
-            pass_over(key, "basic_auth");
+            return unsupported(key, "basic_auth");
     }
     return {};
 }
@@ -117,7 +122,7 @@ Status EntryReader::read_authorization(const YamlNode& map) {
         else if (key.text() == "credentials_file")
             credentials.file = TRY(path_of(value, key.text()));
         else
-            pass_over(key, "authorization");
+            return unsupported(key, "authorization");
     }
     if (!credentials.text.empty()) out_.headers.emplace_back("Authorization", type + " " + credentials.text);
     if (!credentials.file.empty()) out_.file_headers.push_back({"Authorization", type + " ", credentials.file});
@@ -127,12 +132,12 @@ Status EntryReader::read_authorization(const YamlNode& map) {
 /// `X-Name: {values: [..], secrets: [..], files: [..]}`
 Status EntryReader::read_headers(const YamlNode& map) {
     for (const auto& [name, sources] : map.items()) {
+        if (!sources.is_map())
+            return at(sources, fmt::format("header {} must be a map of values, secrets or files", name.text()));
         for (const auto& [key, list] : sources.items()) {
             const bool files = key.text() == "files";
-            if (!files && key.text() != "values" && key.text() != "secrets") {
-                pass_over(key, "http_headers");
-                continue;
-            }
+            if (!files && key.text() != "values" && key.text() != "secrets") return unsupported(key, "http_headers");
+            if (!list.is_sequence()) return at(list, fmt::format("{} must be a list", key.text()));
             for (size_t i = 0; i < list.size(); ++i) {
                 const std::string text =
                     TRY(files ? path_of(list.at(i), name.text()) : text_of(list.at(i), name.text()));
@@ -276,6 +281,8 @@ Result<DestinationConfig> EntryReader::read(const YamlNode& map) {
     for (const auto& [key, value] : map.items()) {
         const std::string& name = key.text();
         if (TRY(read_span_key(name, value))) continue;
+        if (std::ranges::count(MAP_KEYS, name) > 0 && !value.is_map() && !value.is_null())
+            return at(value, fmt::format("{} must be a map", name));
         if (name == "url")
             TRY(read_url(value));
         else if (name == "name")
@@ -299,7 +306,7 @@ Result<DestinationConfig> EntryReader::read(const YamlNode& map) {
         else if (name == "bearer_token_file") {
             const std::string path = TRY(path_of(value, name));
             out_.file_headers.push_back({"Authorization", "Bearer ", path});
-        } else if (name == "write_relabel_configs")
+        } else if (name == "write_relabel_configs" && section_ == SAMPLES)
             out_.relabel = TRY(codec::read_relabel_steps(value));
         else if (name == "queue_config")
             TRY(read_queue(value));
@@ -319,8 +326,10 @@ Result<DestinationConfig> EntryReader::read(const YamlNode& map) {
                     fmt::format("line {}: {} is not supported; using prometheus.WriteRequest", key.line(), message));
         } else if (name == "oauth2" || name == "sigv4" || name == "azuread" || name == "google_iam") {
             return at(key, fmt::format("{} is not supported", name));
-        } else if (std::ranges::count(http::CONNECTION_KEYS, name) == 0) {
+        } else if (name == "enable_http2" || name == "follow_redirects" || name == "round_robin_dns") {
             pass_over(key, section_);
+        } else if (std::ranges::count(http::CONNECTION_KEYS, name) == 0) {
+            return unsupported(key, section_);
         }
     }
     http::ConnectionOptions connection = TRY(http::read_connection_options(map, directory_, warnings_));
@@ -391,7 +400,8 @@ Result<Destinations> parse_destinations(std::string_view yaml, const std::string
             if (one.ok())
                 out.list.push_back(*std::move(one));
             else
-                out.warnings.push_back(one.error().message + "; this destination is ignored");
+                out.warnings.push_back(out.rejections.emplace_back(one.error().message) +
+                                       "; this destination is ignored");
         }
     }
     return out;
@@ -416,6 +426,7 @@ std::vector<DestinationConfig> destinations_at(const std::string& url, const Sec
         one.target = url.substr(path);
         while (one.target.ends_with('/'))
             one.target.pop_back();
+        one.uplink_target = one.target + std::string(UPLINK_PATH);
         one.target += kind.path;
         one.send_exemplars = one.send_native_histograms = true;
         // the other one makes the metrics of spans and of lines anew

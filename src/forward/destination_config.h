@@ -64,6 +64,8 @@ struct DestinationConfig {
     uint64_t old_files_max = 5;              // ... and what was the last of these goes
     std::optional<s3::Options> bucket;       // in place of a server: requests become objects there (archive.h)
     http::ProxyOptions proxy = {};
+    std::string uplink_target =
+        {};  // set if the destination is a Belfry server, whose responses alone settle a request
 
     [[nodiscard]] bool takes_tenant(std::string_view owner) const { return (owner == tenant) != other_tenants; }
 };
@@ -73,11 +75,12 @@ struct Destinations {
     std::vector<std::pair<std::string, std::string>> external_labels;  // of `global`
     std::vector<std::string> warnings;                                 // `line 7: ...`
     std::string fingerprint = {};                                      // of the settings that concern forwarding
+    std::vector<std::string> rejections = {};  // why entries are left out; each also begins one of `warnings`
 };
 
 /// What a Prometheus configuration says about sending on; other sections are passed over. The file was written for
-/// another program: a key that does nothing here is a warning, an entry that cannot work (a way to log in that is not
-/// known, a wrong URL) is left out with one. `directory` is where relative paths begin.
+/// another program: a tuning key that does nothing here is a warning. An entry with any other unsupported or invalid
+/// setting is rejected. `directory` is where relative paths begin.
 [[nodiscard]] Result<Destinations> parse_destinations(std::string_view yaml, const std::string& directory);
 
 /// The same of forward.file; messages name the key and the path.

@@ -12,6 +12,7 @@
 #include "http/connection_config.h"
 #include "http/url.h"
 
+#include <fmt/format.h>
 #include <pthread.h>
 #include <atomic>
 
@@ -68,6 +69,18 @@ LogLimiter position_log;
 LogLimiter read_log;
 
 }  // namespace
+
+std::string describe_overflow(const std::vector<DestinationStatus>& destinations, std::string_view limit_key) {
+    std::map<std::string_view, uint64_t> totals;
+    for (const DestinationStatus& one : destinations)
+        if (one.overflow_items > 0) totals[one.item_name] += one.overflow_items;
+    if (totals.empty()) return "";
+    std::vector<std::string> counts;
+    counts.reserve(totals.size());
+    for (const auto& [name, count] : totals)
+        counts.push_back(fmt::format("{} {}", count, name));
+    return fmt::format("Dropped {}, because the backlog exceeded {}.", fmt::join(counts, " and "), limit_key);
+}
 
 class Forwarder::Destination {
   public:
@@ -407,9 +420,8 @@ std::vector<DestinationStatus> Forwarder::status() const {
     if (uplink_) out = uplink_->status();
     for (const auto& d : destinations_)
         out.push_back({d->consumer_name, d->config.file.empty() ? d->config.url : d->config.file, d->sender.trouble(),
-                       d->given_up(), d->sender.rejection_status(), d->has_recent_loss(), d->config.bucket.has_value(),
-                       d->progress_ms(), d->config.protocol == Protocol::remote_write, std::nullopt,
-                       d->sender.rejection()});
+                       d->given_up(), d->sender.rejection_status(), d->has_recent_loss(), d->progress_ms(),
+                       d->config.protocol == Protocol::remote_write, std::nullopt, d->sender.rejection()});
     return out;
 }
 

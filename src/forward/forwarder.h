@@ -24,11 +24,10 @@ class Uplink;
 struct DestinationStatus {
     std::string consumer;  // its name in the queue
     std::string url;
-    std::string trouble;  // "" when the last attempt was fine
-    uint64_t records_given_up = 0;
-    int rejection_status = 0;      // see `Sender::rejection_status`
-    bool has_recent_loss = false;  // data was discarded in the last hour
-    bool retries_every_rejection = false;
+    std::string trouble;                  // "" when the last attempt was fine
+    uint64_t records_given_up = 0;        // gone from the WAL before they were read, so their items are unknown
+    int rejection_status = 0;             // see `Sender::rejection_status`
+    bool has_recent_loss = false;         // data was discarded in the last hour
     int64_t progress_ms = PROGRESS_IDLE;  // see pacer.h
     bool is_remote_write = false;
     struct Backlog {
@@ -37,10 +36,16 @@ struct DestinationStatus {
     };
     std::optional<Backlog> backlog = {};  // of an uplink, which sends out of order, so its consumer lag says little
     std::string rejection = {};           // see `Sender::rejection`
+    uint64_t overflow_items = 0;          // that an uplink's full backlog has dropped, until an hour passes without any
+    std::string_view item_name = {};      // of these, such as "lines"
 
     /// Why data waits; empty if it does not. Rejected data does not wait.
     [[nodiscard]] std::string delivery_error() const { return trouble == rejection ? "" : trouble; }
 };
+
+/// "Dropped 7 samples and 3 lines, because the backlog exceeded `limit_key`."; empty without `overflow_items`.
+[[nodiscard]] std::string describe_overflow(const std::vector<DestinationStatus>& destinations,
+                                            std::string_view limit_key);
 
 /// Sends what comes into topics `metrics`, `spans` and `logs` on to others. A thread, a position and a place in the queue
 /// each: one that is slow or down delays nobody, and nothing is lost while the log is kept for it. At least once: what

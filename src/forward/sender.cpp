@@ -9,6 +9,7 @@
 #include "codec/otlp_response.h"
 #include "forward/archive.h"
 #include "forward/path_tokens.h"
+#include "forward/server_check.h"
 #include "forward/span_file.h"
 #include "forward/split_request.h"
 #include "forward/stats.h"
@@ -53,7 +54,12 @@ Verdict judge_for(const DestinationConfig& config, const PostAnswer& answer) {
     if (config.bucket) return is_success ? Verdict::taken : Verdict::again;
     // JSON lines go to arbitrary endpoints, which may confirm them with a web page
     if (config.protocol == Protocol::span_lines && is_success) return Verdict::taken;
-    return judge(answer.status, answer.body);
+    return judge(answer.status, answer.body, answer.is_foreign);
+}
+
+std::string describe_answer(const PostAnswer& answer) {
+    return fmt::format("HTTP {}{} {}", answer.status, answer.is_foreign ? FOREIGN_RESPONSE_NOTE : "",
+                       answer.body.substr(0, BODY_SHOWN_BYTES));
 }
 
 /// Belfry's 400 begins with "5 of 286 samples rejected, the rest were stored". Any other rejects all `items`.
@@ -86,16 +92,20 @@ Post http_post(const DestinationConfig& config, Clock& clock, int cancel_fd) {
         clock, *std::move(url), http::ConnectionOptions{config.tls, config.proxy}, cancel_fd);
     const uint64_t bytes_max =
         config.protocol == Protocol::remote_write ? REMOTE_WRITE_ANSWER_BYTES_MAX : ANSWER_BYTES_MAX;
-    return [connection, bytes_max, target = config.target, timeout_ms = config.timeout_ms](
+    const auto check = config.uplink_target.empty() ? nullptr : std::make_shared<ServerCheck>(config.uplink_target);
+    return [connection, check, bytes_max, target = config.target, timeout_ms = config.timeout_ms](
                const auto& headers, const std::string& body) -> Result<PostAnswer> {
-        auto answer = TRY(connection->send({.method = "POST",
-                                            .target = target,
-                                            .headers = headers,
-                                            .body = body,
-                                            .timeout_ms = timeout_ms,
-                                            .connect_timeout_ms = std::min(timeout_ms, CONNECT_MS),
-                                            .body_bytes_max = bytes_max,
-                                            .progress_resets_timeout = true}));
+        const http::FetchRequest request{.method = "POST",
+                                         .target = target,
+                                         .headers = headers,
+                                         .body = body,
+                                         .timeout_ms = timeout_ms,
+                                         .connect_timeout_ms = std::min(timeout_ms, CONNECT_MS),
+                                         .body_bytes_max = bytes_max,
+                                         .progress_resets_timeout = true};
+        auto answer = TRY(connection->send(request));
+        const bool is_foreign =
+            check && check->is_foreign(request, answer, [&](const auto& next) { return connection->send(next); });
         std::optional<uint64_t> written = parse_uint(answer.header("x-prometheus-remote-write-samples-written"));
         if (written) *written += parse_uint(answer.header("x-prometheus-remote-write-histograms-written")).value_or(0);
         // An error page can quote the URL, and is shown in the status and the log.
@@ -104,7 +114,8 @@ Post http_post(const DestinationConfig& config, Clock& clock, int cancel_fd) {
         return PostAnswer{.status = answer.status,
                           .retry_after = std::string(answer.header("retry-after")),
                           .body = std::move(answer.body),
-                          .written_samples = written};
+                          .written_samples = written,
+                          .is_foreign = is_foreign};
     };
 }
 
@@ -157,6 +168,7 @@ std::string Sender::rejection() const {
 
 int Sender::rejection_status() const {
     const std::lock_guard lock(mutex_);
+    if (status_ / 100 == 2) return trouble_ == rejection_ ? 0 : status_;  // 0 for a partial success
     return status_ >= 300 && status_ < 500 && status_ != 408 && status_ != 429 ? status_ : 0;
 }
 
@@ -216,9 +228,7 @@ Verdict Sender::account(const Result<PostAnswer>& answer, size_t bytes, uint64_t
     const Verdict verdict = answer.ok() ? judge_for(config_, *answer) : Verdict::again;
     if (verdict == Verdict::taken)
         return count_success(*answer, bytes, items) == Outcome::taken ? verdict : Verdict::dropped;
-    const std::string said = answer.ok()
-                                 ? fmt::format("HTTP {} {}", answer->status, answer->body.substr(0, BODY_SHOWN_BYTES))
-                                 : answer.error().message;
+    const std::string said = answer.ok() ? describe_answer(*answer) : answer.error().message;
     if (verdict == Verdict::dropped) {
         const uint64_t rejected = rejected_count(answer->body, items);
         counters_of(config_.protocol).sent.at({config_.name}).add(items - rejected);
@@ -326,9 +336,8 @@ Sender::Outcome Sender::send(const std::string& message,
         const Result<PostAnswer> answer = with.ok() ? post_(*with, body) : Result<PostAnswer>(with.error());
         uint64_t more = 0;
         if (answer.ok()) {
-            const std::string said =
-                config_.bucket ? answer->body  // the client's diagnosis
-                               : fmt::format("HTTP {} {}", answer->status, answer->body.substr(0, BODY_SHOWN_BYTES));
+            const std::string said = config_.bucket ? answer->body  // the client's diagnosis
+                                                    : describe_answer(*answer);
             switch (judge_for(config_, *answer)) {
                 case Verdict::taken: return count_success(*answer, body.size(), items);
                 case Verdict::dropped:
@@ -344,6 +353,10 @@ Sender::Outcome Sender::send(const std::string& message,
                     [[fallthrough]];
                 case Verdict::split: {
                     const auto halves = split_request(config_.protocol, message);
+                    if (!halves && answer->is_foreign) {
+                        set_trouble(said, answer->status);
+                        break;
+                    }
                     if (!halves) return drop("too_large", items, answer->status, said);
                     Outcome outcome = Outcome::taken;
                     for (size_t i = 0; i < halves->size(); ++i) {

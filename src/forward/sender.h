@@ -23,6 +23,7 @@ struct PostAnswer {
     std::string retry_after;  // of the header; "" without
     std::string body;
     std::optional<uint64_t> written_samples;  // with histograms; only remote write 2.0 reports it
+    bool is_foreign = false;                  // see `ServerCheck`
 };
 /// One POST to a destination; an error when it does not answer. The seam at which tests stand.
 using Post = std::function<Result<PostAnswer>(const std::vector<std::pair<std::string, std::string>>& headers,
@@ -72,7 +73,8 @@ class Sender {
     [[nodiscard]] std::string trouble() const;
     /// The last `trouble` that was discarded data. It outlasts later successes. Any thread.
     [[nodiscard]] std::string rejection() const;
-    /// The last response's status if it will not change without an operator, such as 400 or 401; otherwise 0. Any thread.
+    /// The last response's status if it will not change without an operator, such as 400, 401 or a proxy's 200; otherwise 0.
+    /// Any thread.
     [[nodiscard]] int rejection_status() const;
     /// Waits, at most until `stop`.
     void pause(int64_t ms);

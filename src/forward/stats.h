@@ -13,22 +13,23 @@ inline CounterFamily bytes_sent("belfry_forward_bytes_total",
                                 {"destination"});
 inline CounterFamily samples_dropped(
     "belfry_forward_samples_dropped_total",
-    "Samples not forwarded, by reason: refused, too_large, unknown_series, histograms_off.",
+    "Samples not forwarded, by reason: refused, too_large, overflow, unknown_series, histograms_off.",
     {"destination", "reason"});
 inline CounterFamily spans_sent("belfry_forward_spans_total", "Spans accepted by a destination.", {"destination"});
 inline CounterFamily spans_dropped("belfry_forward_spans_dropped_total",
-                                   "Spans not forwarded, by reason: refused, too_large, damaged.",
+                                   "Spans not forwarded, by reason: refused, too_large, overflow, damaged.",
                                    {"destination", "reason"});
 inline CounterFamily lines_sent("belfry_forward_lines_total", "Log lines accepted by a destination.", {"destination"});
 inline CounterFamily lines_dropped("belfry_forward_lines_dropped_total",
-                                   "Log lines not forwarded, by reason: refused, too_large, damaged.",
+                                   "Log lines not forwarded, by reason: refused, too_large, overflow, damaged.",
                                    {"destination", "reason"});
 inline CounterFamily blobs_sent("belfry_forward_blobs_total",
                                 "Request and response bodies accepted by a destination.",
                                 {"destination"});
-inline CounterFamily blobs_dropped("belfry_forward_blobs_dropped_total",
-                                   "Request and response bodies not forwarded, by reason: refused, too_large, damaged.",
-                                   {"destination", "reason"});
+inline CounterFamily blobs_dropped(
+    "belfry_forward_blobs_dropped_total",
+    "Request and response bodies not forwarded, by reason: refused, too_large, overflow, damaged.",
+    {"destination", "reason"});
 inline CounterFamily requests_retried("belfry_forward_retries_total", "Requests that were retried.", {"destination"});
 inline CounterFamily records_given_up(
     "belfry_forward_records_given_up_total",

@@ -28,10 +28,11 @@ enum class Verdict : uint8_t { taken, dropped, split, again };
 }
 
 /// Only a response about the content justifies dropping it. Authentication and routing errors, including redirects, end
-/// when an operator corrects the key, the URL or the proxy, so the data waits.
-[[nodiscard]] constexpr Verdict judge(int status, std::string_view body = {}) {
+/// when an operator corrects the key, the URL or the proxy, so the data waits. Nor does a foreign response (server_check.h) settle
+/// a request, although its 413 asks for smaller ones.
+[[nodiscard]] constexpr Verdict judge(int status, std::string_view body = {}, bool is_foreign = false) {
     if (status == 413) return Verdict::split;
-    if (is_web_page(body) || asks_for_tls(body)) return Verdict::again;
+    if (is_foreign || is_web_page(body) || asks_for_tls(body)) return Verdict::again;
     if (status / 100 == 2) return Verdict::taken;
     // Thanos answers out-of-order samples with 409, and Monasca invalid metrics with 422.
     return status == 400 || status == 409 || status == 422 ? Verdict::dropped : Verdict::again;

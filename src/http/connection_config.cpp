@@ -47,8 +47,7 @@ Result<TlsOptions> read_tls_config(const YamlNode& map,
         } else if (name == "min_version" || name == "max_version") {
             read_tls_version(fields, key, name == "min_version" ? out.min_version : out.max_version);
         } else {
-            fields.ignore(name);
-            warnings.push_back(fmt::format("line {}: {} of tls_config is not supported", key.line(), name));
+            fields.fail(key.line(), fmt::format("{} of tls_config is not supported", name));
         }
     }
     TRY(fields.finish());
@@ -66,10 +65,8 @@ Status read_connect_headers(const YamlNode& map, ProxyOptions& out) {
         for (size_t i = 0; i < (values.is_sequence() ? values.size() : 1); ++i) {
             const YamlNode& value = values.is_sequence() ? values.at(i) : values;
             if (name.text().empty() || name.text().find_first_of("\r\n\t: ") != std::string::npos ||
-                !value.is_scalar() || value.text().find_first_of("\r\n") != std::string::npos) {
-                out.connect_headers.clear();
+                !value.is_scalar() || value.text().find_first_of("\r\n") != std::string::npos)
                 return make_error(Code::invalid, "a header needs a valid name and single-line values");
-            }
             out.connect_headers.emplace_back(name.text(), value.text());
         }
     }
@@ -81,7 +78,7 @@ Status read_proxy_setting(std::string_view key, const YamlNode& value, ProxyOpti
     if (key == "proxy_from_environment") {
         const std::optional<bool> flag = value.as_bool();
         if (!flag) return make_error(Code::invalid, "must be true or false");
-        if (*flag && !out.url.empty()) return make_error(Code::invalid, "proxy_url overrides it");
+        if (*flag && !out.url.empty()) return make_error(Code::invalid, "cannot be combined with proxy_url");
         out.environment = *flag ? ProxyEnvironment::required : ProxyEnvironment::ignored;
         return {};
     }
@@ -113,9 +110,7 @@ Result<ConnectionOptions> read_connection_options(const YamlNode& map,
             out.tls = TRY(read_tls_config(*value, directory, warnings));
         else
             read = make_error(Code::invalid, "must be a map");
-        // No error, because released configurations may have any value here.
-        if (!read.ok())
-            warnings.push_back(fmt::format("line {}: {} is ignored: {}", value->line(), key, read.error().message));
+        TRY(std::move(read).context("line {}: {}", value->line(), key));
     }
     return out;
 }
@@ -127,7 +122,10 @@ Result<ConnectionOptions> load_connection_options(const std::string& path, std::
     YamlFields fields(root, "client configuration");
     for (const std::string_view key : CONNECTION_KEYS)
         fields.ignore(key);
-    TRY(fields.finish(&warnings).context("{}", path));
+    for (const char* key : {"enable_http2", "follow_redirects"})
+        if (const YamlNode* value = fields.take(key))
+            warnings.push_back(fmt::format("line {}: {} has no effect", value->line(), key));
+    TRY(fields.finish().context("{}", path));
     ConnectionOptions out = TRY(read_connection_options(root, parent_dir(path), warnings).context("{}", path));
     TRY(check_tls_options(out.tls).context("{}", path));
     return out;

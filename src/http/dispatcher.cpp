@@ -17,6 +17,7 @@
 #include "http/origin_tenant.h"
 #include "http/refusal.h"
 #include "http/router.h"
+#include "http/server_header.h"
 #include "http/static_files.h"
 #include "http/stats.h"
 #include "http/url.h"
@@ -185,6 +186,7 @@ Response Dispatcher::finish(const Job& job,
         if (reword != nullptr) response = (*reword)(std::move(response));
     }
     add_security_headers(response);
+    response.set_header(SERVER_HEADER, "1");
     if (is_browser_ingest(parts_.router, job.entrance->path_prefix, request)) allow_any_origin(response);
     if (response.status == 503 && !response.has_header("Retry-After"))
         response.set_header("Retry-After", std::to_string(RETRY_AFTER_S));

@@ -18,10 +18,9 @@ Status FetchConnection::open(Deadlines deadlines, bool needs_tunnel) {
         fd_ = TRY(connect_unix_socket(url_.path));
         return {};
     }
-    const Result<std::optional<OutboundProxy>> proxy = select_proxy(proxy_options_, url_);
+    const std::optional<OutboundProxy> proxy = TRY(select_proxy(proxy_options_, url_));
     const auto attempt = [&](bool is_proxied, Deadlines until) -> Status {
-        if (is_proxied && !proxy.ok()) return proxy.error();
-        Status done = is_proxied ? connect_through(**proxy, until.connect_ms, needs_tunnel)
+        Status done = is_proxied ? connect_through(*proxy, until.connect_ms, needs_tunnel)
                                  : connect(url_, until.connect_ms, true);
         if (done.ok() && url_.scheme == "https") {
             INVARIANT(tls_ != nullptr, "https needs its options");
@@ -30,7 +29,7 @@ Status FetchConnection::open(Deadlines deadlines, bool needs_tunnel) {
         if (!done.ok()) close();
         return done;
     };
-    if (proxy.ok() && !*proxy) return attempt(false, deadlines);
+    if (!proxy) return attempt(false, deadlines);
     if (!is_proxy_optional()) return attempt(true, deadlines);
 
     // A failed tunnel shows before the request is sent. For plain HTTP, the proxy's error page would look like a response

@@ -1,5 +1,7 @@
 #include "http/refusal.h"
 
+#include "http/server_header.h"
+
 namespace belfry::http {
 namespace {
 
@@ -23,6 +25,11 @@ std::string_view error_type(int status) {
     return status == 413 ? "too_large" : "bad_data";
 }
 
+/// Malformed HTTP can be a proxy's fault, so an agent must not discard its data for it.
+bool judges_body(int status) {
+    return status == 413;
+}
+
 }  // namespace
 
 net::Outgoing refusal_bytes(int status, std::string_view message, bool keep_alive) {
@@ -30,8 +37,9 @@ net::Outgoing refusal_bytes(int status, std::string_view message, bool keep_aliv
     out.body = error_response(status, error_type(status), message).body;
     out.head = fmt::format(
         "HTTP/1.1 {} {}\r\nContent-Type: application/json\r\nContent-Length: {}\r\nX-Content-Type-Options: "
-        "nosniff\r\n{}{}\r\n",
+        "nosniff\r\n{}{}{}\r\n",
         status, reason_phrase(status), out.body.size(),
+        judges_body(status) ? fmt::format("{}: 1\r\n", SERVER_HEADER) : "",
         status == 503 ? fmt::format("Retry-After: {}\r\n", RETRY_AFTER_S) : "",
         keep_alive ? "" : "Connection: close\r\n");
     return out;
@@ -67,6 +75,7 @@ net::Outgoing http2_refusal_bytes(std::string_view message) {
 Response refusal_response(int status, std::string_view message) {
     Response out = error_response(status, error_type(status), message);
     out.set_header("X-Content-Type-Options", "nosniff");
+    if (judges_body(status)) out.set_header(SERVER_HEADER, "1");
     if (status == 503) out.set_header("Retry-After", std::to_string(RETRY_AFTER_S));
     return out;
 }

@@ -1,5 +1,6 @@
 #include "notify/receiver.h"
 
+#include "base/setting_names.h"
 #include "notify/receiver_kinds.h"
 
 namespace belfry::notify {
@@ -60,7 +61,7 @@ Status check_global(const YamlNode& global, std::vector<std::string>* warnings) 
     for (const auto& [key, value] : global.items()) {
         if (std::ranges::count(GLOBAL_KEYS, key.text()) > 0) continue;
         Error unknown = at_line(key, fmt::format("unknown key {} in global", key.text()));
-        if (warnings == nullptr) return unknown;
+        if (warnings == nullptr || controls_data_flow(key.text())) return unknown;
         warnings->push_back(unknown.message + "; it is ignored");
     }
     return {};

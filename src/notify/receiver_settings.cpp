@@ -2,6 +2,8 @@
 
 #include "base/ascii.h"
 #include "base/base64.h"
+#include "base/setting_names.h"
+#include "base/text.h"
 #include "http/connection_config.h"
 #include "notify/text.h"
 #include "notify/text_library.h"
@@ -12,6 +14,15 @@ namespace {
 
 bool is_secret_stand_in(const std::string& text) {
     return text == "<secret>";
+}
+
+/// Without these, a notification would go to a default channel, or to every device.
+constexpr std::string_view RECIPIENT_KEYS[] = {"channel", "device"};
+constexpr std::string_view CONNECTION_SECTIONS[] = {"http_config", "basic_auth", "authorization"};
+
+bool is_misspelling(std::string_view key, std::string_view known) {
+    constexpr size_t TYPOS_MAX = 2;
+    return known.size() > 2 * TYPOS_MAX && edit_distance(key, known) <= TYPOS_MAX;
 }
 
 /// Default templates, by the end of their name, and the part of Belfry's message that replaces them. The first match wins.
@@ -122,6 +133,8 @@ std::string ReceiverSettings::define(const YamlNode& at, std::string_view source
     if (auto tried = try_text(source, context_.library); !tried.ok()) {
         if (context_.directory.empty() && !tolerates_templates_)
             fail(at, tried.error().message);
+        else if (std::ranges::any_of(RECIPIENT_KEYS, [&](std::string_view key) { return node_.find(key) == &at; }))
+            skip(tried.error().message);
         else
             warn(at, "the template is ignored: " + tried.error().message);
         return constant("");
@@ -277,17 +290,12 @@ void ReceiverSettings::read_mail_tls() {
 }
 
 void ReceiverSettings::use_connection(const YamlNode& map, Result<http::ConnectionOptions> read) {
-    if (!read.ok()) {
-        warnings_.push_back(read.error().message + "; the TLS and proxy settings are ignored");
-        return;
-    }
+    if (!read.ok()) return skip(read.error().message);
     connection_ = *std::move(read);
-    http::TlsOptions& tls = connection_.tls;
-    for (std::string* file : {&tls.ca_file, &tls.certificate_file, &tls.key_file})
-        if (context_.directory.empty() && !std::exchange(*file, "").empty())
-            warn(
-                map,
-                "a file in tls_config is ignored: files are allowed only in alarms.routing_file; use ca, cert and key");
+    const http::TlsOptions& tls = connection_.tls;
+    for (const std::string* file : {&tls.ca_file, &tls.certificate_file, &tls.key_file})
+        if (context_.directory.empty() && !file->empty())
+            return skip("files in tls_config are allowed only in alarms.routing_file; use ca, cert and key");
     if (context_.secret_keys != nullptr) return;
     if (const Status usable = http::check_tls_options(tls); !usable.ok())
         warn(map, "tls_config: " + usable.error().message);
@@ -307,6 +315,10 @@ void ReceiverSettings::unknown(const YamlNode& key, std::string_view where) {
     const std::string what = fmt::format("unknown key {} in {}", key.text(), where);
     if (context_.directory.empty())
         fail(key, what);
+    else if (std::ranges::count(CONNECTION_SECTIONS, where) > 0 || controls_data_flow(key.text()) ||
+             (where == kind_ &&
+              std::ranges::any_of(known_, [&](std::string_view known) { return is_misspelling(key.text(), known); })))
+        skip(what);
     else
         warn(key, what + "; it is ignored");
 }
@@ -314,6 +326,7 @@ void ReceiverSettings::unknown(const YamlNode& key, std::string_view where) {
 void ReceiverSettings::finish_nested(ReceiverSettings& nested) {
     if (Status done = nested.finish(); error_.ok()) error_ = std::move(done);
     warnings_.insert(warnings_.end(), nested.warnings_.begin(), nested.warnings_.end());
+    if (skipped_.empty()) skipped_ = nested.skipped_;
 }
 
 Status ReceiverSettings::finish() {

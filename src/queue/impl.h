@@ -72,6 +72,7 @@ struct PartitionState {
     uint64_t lazy_index = 0;  // in the log, behind its last lazily committed block
     uint64_t live_bytes = 0;  // appended since start
     uint64_t released_below = 0;
+    uint64_t overflow_offset = 0;    // see `Queue::overflow_offset`
     std::optional<int64_t> keep_ms;  // other than the topic's
     Expiry expiry = Expiry::by_time;
     std::vector<std::shared_ptr<ConsumerState>> consumers;
@@ -159,6 +160,7 @@ struct Queue::Impl {
     uint64_t log_held_bytes = 0;  // of these: retired, but a shared log keeps them for a node that copies it
     uint64_t log_allocated_bytes = 0;
     uint64_t log_segments = 0;
+    std::optional<uint64_t> spool_bytes_max;  // see `Queue::use_as_spool`
     ProducerLimit producer_limit = ProducerLimit::none;
     std::set<journal::PartitionId> over_share;  // see `reject_producers`
     static constexpr size_t SYNC_TIMES = 512;   // commit cycles behind p50 and p99
@@ -253,6 +255,7 @@ struct Queue::Impl {
     /// Does anybody need this part of the log, or a retention keep it? `newer_bytes`: it has so many, with those behind it.
     /// Consumers that save cheaply need none when they are asked to; with `all_are_asked`, no `must` consumer does. Under the lock.
     [[nodiscard]] bool is_kept(const journal::LogPart& part, uint64_t newer_bytes, Cheap cheap) const;
+    void mark_overflow(const std::vector<journal::LogPart>& parts);
     void mark_flushes(const std::vector<journal::LogPart>& parts);
     void retire(const std::vector<journal::LogPart>& parts);
 

@@ -335,6 +335,11 @@ class Queue {
     /// Adds or replaces the hold of that name on a topic's first partition, within the limits of `catch_up_ms`. The saved
     /// positions of groups act as holds too. A single node ignores both.
     void hold_for_failover(uint32_t topic, std::string name, FailoverHold hold);
+    /// Makes the log an agent's spool of about `bytes_max`. Delivered records leave it at once, so a nearly full disk admits
+    /// appends while the log is small.
+    void use_as_spool(uint64_t bytes_max);
+    /// The records below this offset exceed the spool's size, and its readers should drop them. As of the last housekeeping.
+    [[nodiscard]] uint64_t overflow_offset(uint32_t topic) const;
     /// Replaces the set of partitions whose tenant exceeds its share of the size limit.
     void reject_producers(std::set<journal::PartitionId> partitions);
     /// As of the last housekeeping.

@@ -20,6 +20,9 @@ uint64_t bytes_of(const std::vector<LogPart>& parts) {
 // A share of a large disk is far more than flushes and compactions need.
 constexpr uint64_t FULL_FREE_BYTES_MAX = 2ULL << 30;
 constexpr uint64_t LOW_FREE_BYTES_MAX = 10ULL << 30;
+// On a full disk, a spool may hold this much, if it leaves that much free. Its open segment alone reaches 8 x trim_bytes.
+constexpr uint64_t FULL_DISK_SPOOL_BYTES_MAX = 32ULL << 20;
+constexpr uint64_t FULL_DISK_SPOOL_FREE_BYTES_MIN = 4ULL << 20;
 
 uint64_t free_bytes_at(const DiskSpace& disk, double used_ratio) {
     return static_cast<uint64_t>(static_cast<double>(disk.total_bytes) * (1 - used_ratio));
@@ -57,10 +60,14 @@ void Queue::Impl::check_disk() {
     const auto space = log->space();
     if (!space.ok()) return;  // counted nowhere: the next append says more
     journal::LogReserve current = log->reserve();
-    const DiskGuard guard = current.is_in_use ? DiskGuard::full : guard_of(config, *space);
+    DiskGuard guard = current.is_in_use ? DiskGuard::full : guard_of(config, *space);
+    const bool fits_spool = guard == DiskGuard::full && !current.is_in_use &&
+                            space->free_bytes >= FULL_DISK_SPOOL_FREE_BYTES_MIN &&
+                            log->size().used_bytes <= FULL_DISK_SPOOL_BYTES_MAX;
     DiskGuard before = DiskGuard::ok;
     {
         const std::lock_guard lock(mutex);
+        if (spool_bytes_max && fits_spool) guard = DiskGuard::low;
         before = std::exchange(disk_guard, guard);
         disk = *space;
         // The WAL grows into free space first, so the same budget has to limit that growth.
@@ -106,6 +113,31 @@ void Queue::reject_producers(std::set<journal::PartitionId> partitions) {
     impl_->over_share = std::move(partitions);
 }
 
+void Queue::use_as_spool(uint64_t bytes_max) {
+    {
+        const std::lock_guard lock(impl_->mutex);
+        impl_->spool_bytes_max = std::min(bytes_max, impl_->config.log_bytes_max / 2);
+    }
+    impl_->on_writer([this] { impl_->check_disk(); });
+}
+
+uint64_t Queue::overflow_offset(uint32_t topic) const {
+    const std::lock_guard lock(impl_->mutex);
+    const PartitionState* partition = impl_->find(topic, 0);
+    return partition == nullptr ? 0 : partition->overflow_offset;
+}
+
+void Queue::Impl::mark_overflow(const std::vector<LogPart>& parts) {
+    const std::lock_guard lock(mutex);
+    if (!spool_bytes_max) return;
+    uint64_t newer_bytes = bytes_of(parts);
+    for (size_t i = 0; i + 1 < parts.size() && newer_bytes > *spool_bytes_max; ++i) {
+        newer_bytes -= parts[i].used_bytes;
+        for (const auto& [id, end] : parts[i].end_offsets)
+            if (const auto at = places.find(id); at != places.end()) partitions[at->second].overflow_offset = end;
+    }
+}
+
 LogUse Queue::log_use() const {
     const std::lock_guard lock(impl_->mutex);
     return {.used_bytes = impl_->log_used_bytes, .limit = impl_->producer_limit};
@@ -116,7 +148,8 @@ bool Queue::Impl::is_kept(const LogPart& part, uint64_t newer_bytes, Cheap cheap
     if (is_held_for_cluster(part, newer_bytes)) return true;
     const int64_t now_ms = clock.settled_ms();
     const bool low = disk_guard != DiskGuard::ok;
-    const uint64_t lag_bytes_max = config.log_bytes_max / 2;  // a lagging consumer must not exhaust the WAL size limit
+    // A lagging consumer must not exhaust the WAL size limit. A spool's readers need time to drop their overflow.
+    const uint64_t lag_bytes_max = spool_bytes_max ? config.log_bytes_max / 4 * 3 : config.log_bytes_max / 2;
     for (const auto& [id, end] : part.end_offsets) {
         const auto at = places.find(id);
         if (at == places.end() || at->second == groups_place) continue;  // the log's own; written anew
@@ -228,6 +261,7 @@ void Queue::Impl::housekeep() {
         return;
     }
     const std::vector<LogPart> parts = log->parts();
+    mark_overflow(parts);
     mark_flushes(parts);
     if (config.own_topics) request_early_flushes(parts);
     retire(parts);

@@ -274,7 +274,7 @@ def test_the_backlog_of_an_agent_overflows(site):
     for _ in range(60):
         now_ns = int(site.clock.now() * 1e9)
         push_lines(agent, [(now_ns + line, os.urandom(1000).hex()) for line in range(100)])
-    site.run(60, lambda: any("records were dropped" in line for line in agent.output))
+    site.run(60, lambda: any("the backlog is full" in line for line in agent.output))
     site.server.start(60)
     site.expect({"Belfry: an agent's backlog has overflowed": "web-1 has dropped its oldest unsent data"})
 

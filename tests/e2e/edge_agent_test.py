@@ -23,13 +23,17 @@ DAY_S = 86400
 
 @contextlib.contextmanager
 def link_to(server, state="up"):
-    """A proxy whose `state` is up, down, lossy (drops the responses to data) or old (hides the uplink route)."""
+    """A proxy whose `state` is up, down, lossy (drops the responses to data), old (hides the uplink route), or a status
+    that it responds with in the server's place."""
 
     class Handler(http.server.BaseHTTPRequestHandler):
         def do_POST(self):
             body, mode = self.rfile.read(int(self.headers["Content-Length"])), link.state
             if mode == "down":
                 return
+            if isinstance(mode, int):
+                self.send_response(mode)
+                return self.end_headers()
             path = "/api/v1/belfry/unknown" if mode == "old" and self.path == UPLINK else self.path
             with contextlib.suppress(*CONNECTION_ERRORS):
                 status, response, headers = server.request("POST", path, body, dict(self.headers))
@@ -145,16 +149,37 @@ def test_an_overflow_keeps_the_newest_lines_and_is_reported_after_a_restart():
         with Agent(link.server_port, "--set", "forward.keep_bytes=4MiB", env=QUIET) as agent:
             for _ in range(60):
                 push_lines(agent, [(time.time_ns() + i, os.urandom(1000).hex()) for i in range(100)])
-            until("the overflow", lambda: any("records were dropped" in line for line in agent.output), 60)
+            until("the overflow", lambda: any("the backlog is full" in line for line in agent.output), 60)
             agent.stop()
             agent.start()
             link.state = "up"
             until("most of what fits", lambda: count_lines(server) >= 1500, 60)
             agents = lambda: json.dumps(call(server, "GET", "/api/v1/belfry/agents"))
-            until("the report", lambda: "the backlog exceeded forward.keep_bytes" in agents(), 60)
+            until(
+                "every line is stored or reported",
+                lambda: f"Dropped {6000 - count_lines(server)} lines" in agents(),
+                60,
+            )
             levels = agent.request("GET", "/metrics")[1].decode().splitlines()
             failed = [one for one in levels if one.startswith("belfry_health_level") and int(one.split()[-1]) >= 2]
             check(any('"backlog"' in one for one in failed) and not any("data_loss" in one for one in failed), failed)
+
+
+def test_only_the_response_of_its_server_settles_the_request_of_an_agent():
+    for mode in ("forward.only=true", "forward.only=false"):
+        with Server(env=QUIET) as server, link_to(server) as link:
+            with Agent(link.server_port, "--set", mode, env=QUIET) as agent:
+                for number, status in enumerate((200, 204, 400, 413), 1):
+                    link.state = status
+                    send_span(agent, number)
+                    push_lines(agent, [(time.time_ns() + i, "line") for i in range(4)])
+                    for name in ("belfry_lines", "belfry_spans"):
+                        retries = lambda: agent.counter("belfry_forward_retries_total", destination=name)
+                        before = retries()
+                        until(f"{name} are retried after {status}", lambda: retries() > before, 60)
+                    link.state = "up"
+                    until("all arrives", lambda: has_trace(server, number) and count_lines(server) == 4 * number, 60)
+                check(any("(not from Belfry)" in line for line in agent.output), agent.output)
 
 
 def test_a_lost_response_duplicates_nothing_after_a_week_and_crashes_on_both_sides():

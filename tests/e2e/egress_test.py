@@ -92,6 +92,16 @@ def test_forwarding_takes_the_route_that_works_when_the_environment_names_a_prox
             check(all(path.endswith("/external") for _, path, _ in proxy.seen), proxy.seen)
 
 
+def test_an_unsupported_proxy_in_the_environment_is_not_bypassed():
+    with TemporaryDirectory() as d, LoopbackServer(Origin) as origin, closed_port() as blocked:
+        entries = [{"url": f"http://{REMOTE}:{origin.server_port}/write"}]
+        env = {"HTTP_PROXY": f"socks5://127.0.0.1:{blocked}"}
+        with Server("--set", "forward.file=" + write(d, {"remote_write": entries}), env=env) as server:
+            server.write([({"__name__": "orders"}, [(int(time.time() * 1000), 1)])])
+            until("the error", lambda: any("HTTP_PROXY: only http://" in line for line in server.output))
+        check(not origin.seen, origin.seen)
+
+
 def test_a_backup_reaches_its_bucket_through_the_proxy():
     with TemporaryDirectory() as d, closed_port() as blocked, Server() as server:
         pair = certificate(d, "origin")

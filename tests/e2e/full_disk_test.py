@@ -137,6 +137,19 @@ def test_an_agent_reports_its_full_disk_after_its_reserve_is_used_up(disk):
         until("forwarding resumes", lambda: server.query("probe"))
 
 
+@on_small_disks("ext4", "tmpfs")
+def test_an_agent_forwards_logs_from_a_nearly_full_disk(disk):
+    with open(f"{disk.path}/other", "wb") as other:
+        os.posix_fallocate(other.fileno(), 0, disk.free_bytes() - (20 << 20))
+    with Server(*QUIET) as server, Agent(server, *host_of(disk), data=f"{disk.path}/agent") as agent:
+        for _ in range(45):  # more than the disk can hold
+            lines = [[str(time.time_ns() + i), os.urandom(10_000).hex()] for i in range(50)]
+            until("the agent accepts lines", lambda: push(agent, {"app": "db"}, lines)[0] == 204)
+        until("all lines are forwarded", lambda: agent.counter("belfry_forward_lines_total") >= 45 * 50)
+        check(push(agent, {"app": "shop"}, [[str(time.time_ns()), "no space left"]])[0] == 204, "push")
+        until("the last line is stored", lambda: lines_of(server, '{app="shop"}'))
+
+
 @on_small_disks("ext4")
 def test_a_server_with_a_full_disk_stores_the_host_metrics_of_agents(disk):
     with Server(*QUIET, data=f"{disk.path}/data") as server, Agent(server, *host_of(disk)) as agent:

@@ -141,12 +141,14 @@ def test_identical_batches_of_an_agent_are_stored_and_retries_are_not():
 
 def test_status_of_an_agent_reports_rejected_and_discarded_data():
     class Destination(http.server.BaseHTTPRequestHandler):
-        status = 401
+        status, is_belfry = 401, True
 
         def do_POST(self):
             self.rfile.read(int(self.headers["Content-Length"]))
             self.send_response(self.status if "loki" in self.path else 204)
             self.send_header("Content-Length", "0")
+            if self.is_belfry:
+                self.send_header("Belfry-Server", "1")
             self.end_headers()
 
         def log_message(self, *_):
@@ -160,14 +162,16 @@ def test_status_of_an_agent_reports_rejected_and_discarded_data():
             done = subprocess.run([BINARY, "status", "--data", agent.data], capture_output=True, text=True, timeout=30)
             return done.returncode == code and text in done.stdout
 
-        for status, code, text in (
-            (401, 1, "responds with HTTP 401. Data is buffered"),
-            (503, 0, "HTTP 503"),
-            (204, 0, "All accepted data is stored"),
-            (400, 1, "is being discarded"),
-            (204, 0, "was discarded in the last hour"),
+        for status, is_belfry, code, text in (
+            (401, True, 1, "responds with HTTP 401. Data is buffered"),
+            (200, False, 1, "responds with HTTP 200 (not from Belfry). Data is buffered"),
+            (400, False, 1, "responds with HTTP 400. Data is buffered"),
+            (503, True, 0, "HTTP 503"),
+            (204, True, 0, "All accepted data is stored"),
+            (400, True, 1, "is being discarded"),
+            (204, True, 0, "was discarded in the last hour"),
         ):
-            Destination.status = status
+            Destination.status, Destination.is_belfry = status, is_belfry
             push_lines(agent, [(time.time_ns(), "line")])
             until(f"after {status}, the status does not say: {text}", lambda: reports(code, text), 15)
     destination.shutdown()

@@ -389,7 +389,16 @@ TEST_CASE("what is not known of a destination is told, and one that cannot work 
         return read->warnings.at(0);
     };
     CHECK(warning("- {name: x}") == "line 2: an entry of remote_write needs a url; this destination is ignored");
-    CHECK(warning("- {url: 'http://a', colour: red}") == "line 2: colour of remote_write is not supported");
+    CHECK(warning("- {url: 'http://a', enable_http2: true}") ==
+          "line 2: enable_http2 of remote_write is not supported");
+    for (const char* setting : {"write_relable_configs: []", "proxy_url: 'socks5://p'", "basic_auth: {password_ref: a}",
+                                "headers: [a]", "http_headers: {X-A: {values: a}}"})
+        CHECK(warning(fmt::format("- {{url: 'http://a', {}}}", setting)).ends_with("is ignored"));
+    const auto lines =
+        parse_destinations("belfry_logs: [{url: 'http://a', write_relabel_configs: [{action: drop}]}]", "");
+    CHECK(lines->list.empty());
+    CHECK(lines->rejections ==
+          std::vector<std::string>{"line 1: write_relabel_configs of belfry_logs is not supported"});
     CHECK(warning("- {url: 'ftp//a'}").find("not a URL") != std::string::npos);
     CHECK(warning("- {url: 'http://a', name: '../x'}").find("name ../x must be") != std::string::npos);
     CHECK(warning("- {url: 'http://a', sigv4: {region: x}}").find("sigv4 is not supported") != std::string::npos);

@@ -6,11 +6,13 @@
 #include "forward/line_requests.h"
 #include "forward/uplink/receiver.h"
 #include "forward/write_request.h"
+#include "http/server_header.h"
 #include "journal/segment_log.h"
 #include "support/faulty_file.h"
 
 #include <doctest/doctest.h>
 
+#include <optional>
 #include <random>
 
 using namespace belfry;
@@ -115,12 +117,16 @@ struct EdgeSite {
         pass(std::min(600 + static_cast<int64_t>(request.body.size()) / 4, body_total_ms));
         if (static_cast<int64_t>(request.body.size()) / 4 > body_total_ms) return http::FetchResponse{408, {}, ""};
         if (has_captive_portal) return http::FetchResponse{302, {}, "<html>Log in</html>"};
+        if (proxy_response) return *proxy_response;
+        std::vector<std::pair<std::string, std::string>> own_headers = {{"x-content-type-options", "nosniff"}};
+        if (sends_server_header) own_headers.emplace_back(http::SERVER_HEADER, "1");
         if (std::ranges::count(request.headers, "X-Scope-OrgID", &std::pair<std::string, std::string>::first) > 0)
-            return http::FetchResponse{403, {}, ""};
+            return http::FetchResponse{403, own_headers, ""};
         if (request.body.size() > proxy_bytes_max) return http::FetchResponse{413, {}, ""};
         const http::Response response = server->receive({.body = std::string(request.body)});
         if (loses_one_in != 0 && random() % loses_one_in == 0) return make_error(Code::timeout, "lost response");
-        return http::FetchResponse{response.status, response.headers, response.body};
+        own_headers.insert(own_headers.end(), response.headers.begin(), response.headers.end());
+        return http::FetchResponse{response.status, own_headers, response.body};
     }
 
     void pass(int64_t ms) {
@@ -167,7 +173,7 @@ struct EdgeSite {
         CHECK((lines == written_lines));
         CHECK(samples.size() == written_samples);
         for (const DestinationStatus& status : uplink->status())
-            CHECK(status.records_given_up == 0);
+            CHECK(status.records_given_up + status.overflow_items == 0);
     }
 
     std::mt19937_64 random;
@@ -180,6 +186,8 @@ struct EdgeSite {
     UnsentRange first_lines;         // as an earlier release left them
     int64_t body_total_ms = 300'000;
     size_t line_requests = 0;
+    std::optional<http::FetchResponse> proxy_response;  // in the server's place
+    bool sends_server_header = true;
     bool has_captive_portal = false;
     bool postpones_future = false;
     bool is_online = false;
@@ -266,6 +274,59 @@ TEST_CASE("uplink: a request that a proxy rejects for its size is split") {
     site.check_delivered();
 }
 
+TEST_CASE("uplink: only the server's response settles a request") {
+    const std::pair<std::string, std::string> nosniff{"x-content-type-options", "nosniff"};
+    const std::vector<http::FetchResponse> faults = {{200, {}, "{}"},
+                                                     {204, {}, ""},
+                                                     {204, {nosniff}, ""},
+                                                     {400, {}, ""},
+                                                     {400, {nosniff, {"content-type", "text/plain"}}, "bad request"},
+                                                     {413, {}, ""},
+                                                     {422, {nosniff, {"content-type", "application/json"}}, "{}"}};
+    for (const bool sends_server_header : {true, false}) {
+        for (const http::FetchResponse& fault : faults) {
+            CAPTURE(sends_server_header);
+            CAPTURE(fault.status);
+            EdgeSite site(1);
+            site.is_online = true;
+            site.sends_server_header = sends_server_header;
+            site.write(1);
+            site.run_for(10'000);
+            site.proxy_response = fault;
+            site.write(50, 5);
+            site.run_for(60'000);
+            const DestinationStatus status = site.uplink->status().back();
+            // Without the header, a proxy that copies the server's success exactly goes unnoticed.
+            if (!sends_server_header && fault.status == 204 && !fault.headers.empty()) continue;
+            CHECK(status.delivery_error().starts_with(fmt::format("HTTP {} (not from Belfry)", fault.status)));
+            CHECK(status.rejection_status == fault.status);
+            site.proxy_response.reset();
+            site.write(1);
+            site.run_for(60'000);
+            site.check_delivered();
+            CHECK(site.uplink->status().back().trouble.empty());
+        }
+    }
+}
+
+TEST_CASE("uplink: an item that is too large for a proxy waits, and later data overtakes it") {
+    EdgeSite site(1);
+    site.is_online = true;
+    site.proxy_bytes_max = 1'000;
+    const std::string large = site.write(1, 1, 100);
+    site.run_for(30'000);
+    const std::string small = site.write(1);
+    site.run_for(30'000);
+    CHECK(site.lines.contains(small));
+    CHECK_FALSE(site.lines.contains(large));
+    CHECK(site.uplink->status().back().rejection_status == 413);
+    site.cut_power();
+    site.proxy_bytes_max = SIZE_MAX;
+    site.run_for(60'000);
+    site.check_delivered();
+    CHECK(site.uplink->status().back().trouble.empty());
+}
+
 TEST_CASE("uplink: a full spool drops its oldest records and reports them") {
     EdgeSite site(1);
     site.spool_bytes = 200 << 10;
@@ -281,7 +342,13 @@ TEST_CASE("uplink: a full spool drops its oldest records and reports them") {
     const DestinationStatus status = site.uplink->status().back();
     CHECK(status.has_recent_loss);
     CHECK(site.lines.contains(last));
-    CHECK(site.lines.size() == 100 * (100 - status.records_given_up));
+    CHECK(status.records_given_up == 0);
+    CHECK(site.lines.size() + status.overflow_items == site.written_lines.size());
+    CHECK(describe_overflow(site.uplink->status(), "the limit") ==
+          fmt::format("Dropped {} lines and {} samples, because the backlog exceeded the limit.",
+                      site.written_lines.size() - site.lines.size(), site.written_samples - site.samples.size()));
+    site.wal->housekeep_now();
+    CHECK(site.wal->log_use().used_bytes <= site.spool_bytes);
 }
 
 TEST_CASE("uplink: an overflow is reported when the link returns, even after restarts and hours") {
@@ -294,7 +361,7 @@ TEST_CASE("uplink: an overflow is reported when the link returns, even after res
         site.wal->housekeep_now();
     }
     site.run_for(600'000);
-    const uint64_t lost = site.uplink->status().back().records_given_up;
+    const uint64_t lost = site.uplink->status().back().overflow_items;
     REQUIRE(lost > 0);
     site.cut_power();
     site.pass(5 * SITE_HOUR_MS);
@@ -302,7 +369,8 @@ TEST_CASE("uplink: an overflow is reported when the link returns, even after res
     site.is_online = true;
     site.run_for(600'000);
     CHECK(site.uplink->status().back().has_recent_loss);
-    CHECK(site.uplink->status().back().records_given_up >= lost);
+    CHECK(site.uplink->status().back().overflow_items == lost);
+    CHECK(site.lines.size() + lost == site.written_lines.size());
     site.run_for(SITE_HOUR_MS);
     site.cut_power();
     CHECK_FALSE(site.uplink->status().back().has_recent_loss);

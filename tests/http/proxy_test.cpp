@@ -52,19 +52,21 @@ TEST_CASE("proxy credentials are accepted encoded and as typed") {
     CHECK(parse_proxy_url("u:a@/%@p")->authorization == "Basic " + encode_base64("u:a@/%"));
 }
 
-TEST_CASE("each connection setting takes effect or produces a warning") {
-    const auto yaml = parse_yaml_document(R"(tls_config: {ca_file: ca.pem, min_version: tls13, ca_ref: x}
-proxy_url: http://p
-no_proxy: [a, b]
-proxy_connect_header: {X-A: ["1\r\nX-B: 2"]})");
+TEST_CASE("each connection setting takes effect or is an error") {
     std::vector<std::string> warnings;
-    const auto options = read_connection_options(*yaml, "/etc", warnings);
-    REQUIRE(options.ok());
-    CHECK(*options ==
-          ConnectionOptions{{.ca_file = "/etc/ca.pem", .min_version = 13}, {.url = "http://p", .no_proxy = "a,b,"}});
-    REQUIRE(warnings.size() == 2);
-    CHECK(warnings[0] == "line 1: ca_ref of tls_config is not supported");
-    CHECK(warnings[1].starts_with("line 4: proxy_connect_header is ignored"));
+    const auto read = [&](std::string_view yaml) {
+        return read_connection_options(*parse_yaml_document(yaml), "/etc", warnings);
+    };
+    CHECK(
+        read("{tls_config: {ca_file: ca.pem, min_version: tls13}, proxy_url: 'http://p', no_proxy: [a, b]}").value() ==
+        ConnectionOptions{{.ca_file = "/etc/ca.pem", .min_version = 13}, {.url = "http://p", .no_proxy = "a,b,"}});
+    for (const char* yaml : {"proxy_url: socks5://p:1080", "proxy_url: [http://p]", "proxy_from_environment: perhaps",
+                             "{proxy_url: 'http://p', proxy_from_environment: true}", "tls_config: ca.pem",
+                             "tls_config: {ca_ref: x}", R"(proxy_connect_header: {X-A: ["1\r\nX-B: 2"]})"}) {
+        CAPTURE(yaml);
+        CHECK_FALSE(read(yaml).ok());
+    }
+    CHECK(warnings.empty());
 }
 
 }  // namespace

@@ -222,8 +222,20 @@ TEST_CASE("a configuration from the API cannot use the server's TLS keys") {
     const auto routing = notify::parse_routing(
         with("  webhook_configs: [{url: 'https://h/', http_config: {tls_config: {cert_file: c, key_file: k}}}]\n"));
     REQUIRE(routing.ok());
-    CHECK((*routing)->receivers.at("team").methods.at(0)->connection.tls == http::TlsOptions());
+    CHECK((*routing)->receivers.at("team").methods.empty());
     CHECK((*routing)->warnings.size() == 1);
+}
+
+TEST_CASE("an integration is skipped if a setting for its route or recipient cannot be applied") {
+    for (const char* setting : {"http_config: {proxy_url: 'socks5://p'}", "http_config: {tls_config: {ca_ref: a}}",
+                                "http_config: {basic_auth: {password_ref: a}}", "proxy_url: 'http://p'",
+                                "chanel: '#secret'", "channel: '{{ .Nope }}'"}) {
+        CAPTURE(setting);
+        const std::string yaml = with(fmt::format("  slack_configs: [{{api_url: 'http://h/', {}}}]\n", setting));
+        const auto routing = notify::parse_routing({.yaml = yaml, .templates = {}, .directory = "/etc"}, {});
+        REQUIRE(routing.ok());
+        CHECK((*routing)->unusable_receivers().size() == 1);
+    }
 }
 
 TEST_CASE("a redirect keeps the body, and the credentials only on the same server") {

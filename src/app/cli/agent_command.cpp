@@ -22,7 +22,6 @@ namespace {
 
 using namespace ingest::agent;
 
-constexpr std::string_view BELFRY_MONASCA_PATH = "/monasca/v2.0";
 constexpr int64_t NODE_INTERVAL_MS_MAX = 30'000;  // "Host is down" expects a sample every two minutes
 
 std::string environment(const char* name, const char* fallback = "") {
@@ -94,13 +93,13 @@ Result<std::unique_ptr<ManagedAgent>> start_managed(const config::CommandLine& l
                                                     const MeasurementSender& sender) {
     if (!to.url.ends_with(BELFRY_MONASCA_PATH) || !to.user.empty()) return std::unique_ptr<ManagedAgent>();
     const auto describe = [&sender](fleet::Heartbeat& out) {
-        out.backlog_records = sender.totals().waiting;
-        out.rejected_items = sender.totals().refused;
-        const auto* uplink = dynamic_cast<const MemoryUplink*>(&sender);
-        if (uplink == nullptr) return;
-        const forward::DestinationStatus status = uplink->status();
+        const MeasurementSender::Totals totals = sender.totals();
+        out.backlog_records = totals.waiting;
+        out.rejected_items = totals.refused;
+        const forward::DestinationStatus status = sender.status();
         out.problem = status.delivery_error();
         out.rejection = status.rejection;
+        out.finding = forward::describe_overflow({status}, "agent.backlog_bytes_max");
         if (status.backlog) out.backlog_age_ms = status.backlog->age_ms;
     };
     return ManagedAgent::start(

@@ -46,7 +46,11 @@ void AgentComponent::describe(fleet::Heartbeat& out) const {
     }
     out.probes = uses_.capture.probes();
     const std::vector<queue::ConsumerStatus> consumers = uses_.wal.snapshot().consumers;
-    for (const forward::DestinationStatus& destination : uses_.forwarding.destinations()) {
+    const std::vector<forward::DestinationStatus> destinations = uses_.forwarding.destinations();
+    // A loss outranks the other findings, and its counts are newer than the last health check.
+    if (std::string loss = forward::describe_overflow(destinations, "forward.keep_bytes"); !loss.empty())
+        out.finding = std::move(loss);
+    for (const forward::DestinationStatus& destination : destinations) {
         if (out.problem.empty()) out.problem = destination.delivery_error();
         if (out.rejection.empty() && destination.has_recent_loss) out.rejection = destination.rejection;
         if (destination.backlog) {

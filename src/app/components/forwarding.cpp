@@ -3,6 +3,9 @@
 #include "api/prometheus/bulk_api.h"
 #include "base/log.h"
 #include "datapath/agent_directory.h"
+#include "forward/server_check.h"
+
+#include <algorithm>
 
 namespace belfry::app {
 namespace {
@@ -12,16 +15,15 @@ constexpr std::string_view BUFFER_IS_KEPT =
 
 /// Every tenant sees this, so the URL and the response body appear only in the consumer's error.
 std::optional<api::ProblemFacts> problem_of(const forward::DestinationStatus& d, std::string_view title) {
-    const bool is_discarding =
-        !d.retries_every_rejection &&
-        (d.rejection_status == 413 || forward::judge(d.rejection_status) == forward::Verdict::dropped);
+    const bool is_discarding = d.rejection_status != 0 && d.delivery_error().empty();
     if (d.rejection_status != 0 && !is_discarding)
         return {{true,
-                 fmt::format("Forwarding is blocked: the destination of \"{}\" responds with HTTP {}. Data is "
+                 fmt::format("Forwarding is blocked: the destination of \"{}\" responds with HTTP {}{}. Data is "
                              "buffered and retried.",
-                             title, d.rejection_status),
+                             title, d.rejection_status, d.rejection_status < 300 ? forward::FOREIGN_RESPONSE_NOTE : ""),
                  model::HealthCheck::forwarding, d.consumer}};
-    if (!d.has_recent_loss) return std::nullopt;
+    // `overflow_problem` covers all destinations.
+    if (!d.has_recent_loss || (d.overflow_items > 0 && d.records_given_up == 0 && !is_discarding)) return std::nullopt;
     // An agent's server reports what it rejects, with the reason. Only an overflowing backlog is the agent's own loss.
     const bool is_rejection = d.backlog && d.records_given_up == 0;
     const model::HealthCheck check = !d.backlog     ? model::HealthCheck::data_loss
@@ -39,6 +41,16 @@ std::optional<api::ProblemFacts> problem_of(const forward::DestinationStatus& d,
              .check = check,
              .subject = d.consumer,
              .alerts = !is_rejection}};
+}
+
+std::optional<api::ProblemFacts> overflow_problem(const std::vector<forward::DestinationStatus>& all) {
+    std::string sentence = forward::describe_overflow(all, "forward.keep_bytes");
+    if (sentence.empty()) return std::nullopt;
+    const auto is_overflowing = [](const auto& d) { return d.overflow_items > 0 && !d.trouble.empty(); };
+    return {{.is_error = std::ranges::any_of(all, is_overflowing),
+             .sentence = std::move(sentence),
+             .check = model::HealthCheck::backlog,
+             .alerts = true}};
 }
 
 /// While current data is delivered, the age of an agent's backlog is not consumer lag, and raises no alarm.
@@ -133,7 +145,9 @@ ingest::MetricSink ForwardComponent::with_bypass(ingest::MetricSink buffer, bool
 }
 
 void ForwardComponent::add_status(api::StatusFacts& out) const {
-    for (const forward::DestinationStatus& d : forwarder_->status()) {
+    const std::vector<forward::DestinationStatus> all = forwarder_->status();
+    if (auto problem = overflow_problem(all)) out.problems.push_back(*std::move(problem));
+    for (const forward::DestinationStatus& d : all) {
         std::string text = d.trouble.empty() ? "" : fmt::format("{}: {}", d.url, d.trouble);
         if (d.records_given_up > 0)
             text += fmt::format("{}{} records dropped (forward.keep_bytes, forward.keep)", text.empty() ? "" : "; ",

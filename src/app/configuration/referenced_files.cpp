@@ -146,6 +146,9 @@ void require_job_files(const Config& config,
                        const std::string& path,
                        const ingest::scrape::JobConfig& job,
                        FileReport& out) {
+    if (!job.error.empty())
+        out.require(path, make_error(Code::invalid, "{}", job.error),
+                    fmt::format("Targets of job {} are not scraped.", job.name));
     require_access(path, job.access, fmt::format("Scrapes of job {} that need it fail.", job.name), out);
     const std::string stale = fmt::format("The targets of job {} are not updated.", job.name);
     for (const auto& discovery : job.urls)
@@ -207,7 +210,11 @@ Status read_all_rules(const Config& config, const std::string&, FileReport& out)
 }
 
 Status read_forward_file(const Config&, const std::string& path, FileReport& out) {
-    const forward::Destinations read = TRY(forward::load_destinations(real_file_system(), path));
+    forward::Destinations read = TRY(forward::load_destinations(real_file_system(), path));
+    for (const std::string& rejection : read.rejections) {
+        std::erase_if(read.warnings, [&](const std::string& text) { return text.starts_with(rejection); });
+        out.require(path, make_error(Code::invalid, "{}", rejection), "That destination gets no data.");
+    }
     out.warn(path, read.warnings);
     out.startup_settings = read.fingerprint;
     for (const forward::DestinationConfig& to : read.list) {

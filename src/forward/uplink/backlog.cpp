@@ -32,11 +32,16 @@ Backlog::Backlog(Protocol protocol,
         ranges_.push_back({unsent});
 }
 
-Backlog::Range* Backlog::deferred() {
-    if (ranges_.size() == 1) return nullptr;
-    if (ranges_.size() < RANGES_MAX) return &ranges_.front();
-    return &*std::ranges::min_element(ranges_, {},
-                                      [](const Range& range) { return range.unsent.to - range.unsent.from; });
+Backlog::Range* Backlog::deferred(int64_t monotonic_ms) {
+    const auto length = [](const Range& range) { return range.unsent.to - range.unsent.from; };
+    Range* out = nullptr;
+    for (Range& range : ranges_) {
+        if (&range == &current() || (range.postponed_until_ms != 0 && range.postponed_until_ms > monotonic_ms))
+            continue;
+        if (ranges_.size() < RANGES_MAX) return &range;
+        if (out == nullptr || length(range) < length(*out)) out = &range;
+    }
+    return out;
 }
 
 Backlog::Range* Backlog::in_doubt() {
@@ -49,11 +54,27 @@ void Backlog::defer_below(uint64_t offset) {
     if (offset <= current().unsent.from || ranges_.size() >= RANGES_MAX) return;
     // Joining two ranges forgets the progress in the second. Only samples may be sent twice.
     if ((protocol_ == Protocol::remote_write || current().unsent.is_untouched()) && ranges_.size() > 1 &&
-        std::next(ranges_.rbegin())->unsent.to == current().unsent.from)
+        std::next(ranges_.rbegin())->unsent.to == current().unsent.from &&
+        std::next(ranges_.rbegin())->postponed_until_ms == 0)
         ranges_.pop_back();
     current().unsent.to = offset;
     current().pieces.clear();
     ranges_.push_back({{.from = offset}});
+}
+
+bool Backlog::postpone(Range& range, int64_t until_ms) {
+    if (UnsentRange& unsent = range.unsent; unsent.batch_end < unsent.to) {
+        if (ranges_.size() >= RANGES_MAX) return false;
+        const auto at = std::ranges::find_if(ranges_, [&](const Range& other) { return &other == &range; });
+        ranges_.insert(std::next(at), Range{{.from = unsent.batch_end, .to = unsent.to}});
+        unsent.to = unsent.batch_end;
+    }
+    range.postponed_until_ms = until_ms;
+    return true;
+}
+
+bool Backlog::has_postponed() const {
+    return std::ranges::any_of(ranges_, [](const Range& range) { return range.postponed_until_ms != 0; });
 }
 
 Result<std::vector<queue::RecordPtr>> Backlog::read_batch(const UnsentRange& unsent) const {
@@ -69,12 +90,15 @@ Result<std::vector<queue::RecordPtr>> Backlog::read_batch(const UnsentRange& uns
 }
 
 Status Backlog::load(Range& range) {
+    return load_below(range, steps_.held_from(builder_.topic()));
+}
+
+Status Backlog::load_below(Range& range, uint64_t offset) {
     if (!range.pieces.empty()) return {};
     UnsentRange& unsent = range.unsent;
     const queue::Topic topic = builder_.topic();
     const bool is_new = unsent.batch_end == 0;
-    const uint64_t end =
-        is_new ? std::min({unsent.to, spool_.end_offset(topic), steps_.held_from(topic)}) : unsent.batch_end;
+    const uint64_t end = is_new ? std::min({unsent.to, spool_.end_offset(topic), offset}) : unsent.batch_end;
     if (end <= unsent.from) return {};
     const std::vector<queue::RecordPtr> records = TRY(read_batch(unsent));
     uint64_t message_bytes = 0;
@@ -129,7 +153,24 @@ bool Backlog::split(Range& range) const {
 void Backlog::pop(Range& range) {
     range.pieces.pop_front();
     range.unsent.in_doubt = false;
+    range.postponed_until_ms = 0;
     note_first_piece(range);
+}
+
+Result<bool> Backlog::drop_overflow() {
+    const queue::Topic topic = builder_.topic();
+    const uint64_t end = std::min(spool_.overflow_offset(topic), spool_.end_offset(topic));
+    if (first_offset() >= end) return false;
+    for (Range& range : ranges_) {
+        while (range.unsent.from < std::min(end, range.unsent.to)) {
+            TRY(load_below(range, end));
+            while (!range.pieces.empty()) {
+                dropped_items_ += range.pieces.front().content.items;
+                pop(range);
+            }
+        }
+    }
+    return true;
 }
 
 void Backlog::prune() {

@@ -38,12 +38,13 @@ struct ClockCorrection {
 /// What an uplink needs to continue after a restart. Every number is a varint, in the order of the members:
 ///
 ///     version = 1 | id | count x (name sized | count x UnsentRange) | count x ClockCorrection |
-///     until the end: name sized | records
+///     until the end: name sized | count
 struct Checkpoint {
     uint64_t id = 0;  // random; the server tells streams apart by it
     std::map<std::string, std::vector<UnsentRange>> streams;
     std::vector<ClockCorrection> corrections;
-    std::map<std::string, uint64_t> unreported_losses = {};  // dropped records by stream, until the server is reachable
+    /// Until the server is reachable: dropped items under "STREAM@items", and unreadable records under the stream's name.
+    std::map<std::string, uint64_t> unreported_losses = {};
 
     [[nodiscard]] std::string encode() const;
     [[nodiscard]] static Result<Checkpoint> decode(std::string_view bytes);

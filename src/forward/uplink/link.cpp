@@ -24,23 +24,24 @@ Result<Link::Request> uplink_request(const std::string& target, const Sender& se
 
 Link::Link(const Clock& clock, const DestinationConfig& samples, Exchange exchange)
     : clock_(clock),
-      target_(samples.target.substr(0, samples.target.rfind("/api/v1/")).append(UPLINK_PATH)),
+      target_(samples.uplink_target),
       timeout_ms_(samples.timeout_ms),
-      exchange_(std::move(exchange)) {}
+      exchange_(std::move(exchange)),
+      server_check_(target_) {}
 
-Result<http::FetchResponse> Link::post(const Request& request) const {
-    return exchange_({.method = "POST",
-                      .target = request.target,
-                      .headers = request.headers,
-                      .body = request.body,
-                      .timeout_ms = timeout_ms_,
-                      .body_bytes_max = LINK_RESPONSE_BYTES_MAX,
-                      .progress_resets_timeout = true});
+http::FetchRequest Link::to_fetch(const Request& request) const {
+    return {.method = "POST",
+            .target = request.target,
+            .headers = request.headers,
+            .body = request.body,
+            .timeout_ms = timeout_ms_,
+            .body_bytes_max = LINK_RESPONSE_BYTES_MAX,
+            .progress_resets_timeout = true};
 }
 
 Result<std::optional<int64_t>> Link::handshake(const Sender& sender) {
     const Request request = TRY(uplink_request(target_, sender, ""));
-    const http::FetchResponse response = TRY(post(request));
+    const http::FetchResponse response = TRY(exchange_(to_fetch(request)));
     if (response.status >= 500 || response.status == 429)
         return make_error(Code::unavailable, "HTTP {} {}", response.status, response.body.substr(0, 200));
     const Result<JsonView> json = JsonView::parse(response.body);
@@ -71,7 +72,9 @@ Result<Link::Request> Link::encode(const Sender& sender, uint64_t stream_id, con
 
 Result<PostAnswer> Link::send(const Request& request) {
     const int64_t began_ms = clock_.monotonic_ms();
-    Result<http::FetchResponse> response = post(request);
+    const http::FetchRequest fetch = to_fetch(request);
+    Result<http::FetchResponse> response = exchange_(fetch);
+    const int64_t took_ms = std::max<int64_t>(clock_.monotonic_ms() - began_ms, 1);
     if (!request.columns.empty()) {
         extend_dictionary(dictionary_, request.columns);
         if (!response.ok() || response->header(DICTIONARY_HEADER).empty()) dictionary_.clear();
@@ -81,17 +84,19 @@ Result<PostAnswer> Link::send(const Request& request) {
         request_bytes_ = REQUEST_BYTES_MIN;
         return response.error();
     }
+    const bool is_foreign = server_check_.is_foreign(fetch, *response, exchange_);
     // The server may have been replaced by another version, which answers an unknown route with 403 or 404.
-    if (judge(response->status, response->body) == Verdict::again && response->status != UNKNOWN_DICTIONARY_STATUS)
+    if (judge(response->status, response->body, is_foreign) == Verdict::again &&
+        response->status != UNKNOWN_DICTIONARY_STATUS)
         reset();
-    const int64_t took_ms = std::max<int64_t>(clock_.monotonic_ms() - began_ms, 1);
     const size_t fitting_bytes = request.body.size() * REQUEST_MS / static_cast<size_t>(took_ms);
     // A small, quick request measures only the latency.
     if (took_ms > REQUEST_MS || fitting_bytes > request_bytes_)
         request_bytes_ = std::clamp(fitting_bytes, REQUEST_BYTES_MIN, std::min(2 * request_bytes_, REQUEST_BYTES_MAX));
     return PostAnswer{.status = response->status,
                       .retry_after = std::string(response->header("retry-after")),
-                      .body = std::move(response->body)};
+                      .body = std::move(response->body),
+                      .is_foreign = is_foreign};
 }
 
 }  // namespace belfry::forward

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "forward/sender.h"
+#include "forward/server_check.h"
 #include "forward/uplink/backlog.h"
 #include "http/fetch.h"
 
@@ -10,7 +11,7 @@ namespace belfry::forward {
 /// (format.h), or the wrapped protocols themselves with a server that lacks it. One thread.
 class Link {
   public:
-    using Exchange = std::function<Result<http::FetchResponse>(const http::FetchRequest&)>;
+    using Exchange = ServerCheck::Exchange;
     struct Request {
         std::string target;
         std::vector<std::pair<std::string, std::string>> headers;
@@ -37,12 +38,14 @@ class Link {
     [[nodiscard]] size_t request_bytes() const { return request_bytes_; }
 
   private:
-    [[nodiscard]] Result<http::FetchResponse> post(const Request& request) const;
+    /// The result refers to `request`.
+    [[nodiscard]] http::FetchRequest to_fetch(const Request& request) const;
 
     const Clock& clock_;  // outlives this
     const std::string target_;
     const int64_t timeout_ms_;
     const Exchange exchange_;
+    ServerCheck server_check_;
     int64_t next_handshake_ms_ = INT64_MIN;  // monotonic
     bool has_uplink_protocol_ = false;
     std::string dictionary_;  // of the default tenant's samples

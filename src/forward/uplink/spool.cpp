@@ -1,12 +1,24 @@
 #include "forward/uplink/spool.h"
 
+#include <algorithm>
+
 namespace belfry::forward {
 namespace {
+
+uint64_t hard_limit_of(uint64_t bytes_max) {
+    constexpr uint64_t SLACK_BYTES_MIN = 64 << 20;  // what arrives while the uplink waits for a response
+    return bytes_max + std::max(bytes_max, SLACK_BYTES_MIN);
+}
+
+uint64_t memory_of(const queue::Record& record) {
+    return record.payload.size() + sizeof(queue::Record);
+}
 
 class WalSpool final : public Spool {
   public:
     WalSpool(queue::Queue& wal, uint32_t checkpoints, uint64_t bytes_max)
         : wal_(wal), checkpoints_(checkpoints), bytes_max_(bytes_max) {
+        wal.use_as_spool(bytes_max);
         wal.keep_topic(checkpoints, 0);
         for (const queue::Topic topic : {queue::Topic::metrics, queue::Topic::spans, queue::Topic::logs})
             watch().add(wal, static_cast<uint32_t>(topic), 0);
@@ -14,6 +26,9 @@ class WalSpool final : public Spool {
 
     uint64_t begin_offset(queue::Topic topic) const override { return wal_.begin_offset(static_cast<uint32_t>(topic)); }
     uint64_t end_offset(queue::Topic topic) const override { return wal_.end_offset(static_cast<uint32_t>(topic)); }
+    uint64_t overflow_offset(queue::Topic topic) const override {
+        return wal_.overflow_offset(static_cast<uint32_t>(topic));
+    }
 
     Result<std::vector<queue::RecordPtr>> read(queue::Topic topic,
                                                uint64_t offset,
@@ -27,7 +42,7 @@ class WalSpool final : public Spool {
                                                          .topic = static_cast<uint32_t>(topic),
                                                          .policy = queue::ConsumerPolicy::may_lag,
                                                          .position = offset,
-                                                         .keep_bytes = bytes_max_,
+                                                         .keep_bytes = hard_limit_of(bytes_max_),
                                                          .keep_ms = FOREVER_MS}));
         return {};
     }
@@ -88,15 +103,15 @@ void MemorySpool::append(std::string payload) {
         const std::lock_guard lock(mutex_);
         record->offset = begin_ + records_.size();
         records_.push_back(record);
-        bytes_ += record->payload.size() + sizeof(queue::Record);
-        while (bytes_ > bytes_max_ && records_.size() > 1)
+        bytes_ += memory_of(*record);
+        while (bytes_ > hard_limit_of(bytes_max_) && records_.size() > 1)
             drop_oldest();
     }
     watch().wake();
 }
 
 void MemorySpool::drop_oldest() {
-    bytes_ -= records_.front()->payload.size() + sizeof(queue::Record);
+    bytes_ -= memory_of(*records_.front());
     records_.pop_front();
     ++begin_;
 }
@@ -109,6 +124,15 @@ uint64_t MemorySpool::begin_offset(queue::Topic topic) const {
 uint64_t MemorySpool::end_offset(queue::Topic topic) const {
     const std::lock_guard lock(mutex_);
     return topic == queue::Topic::metrics ? begin_ + records_.size() : 0;
+}
+
+uint64_t MemorySpool::overflow_offset(queue::Topic topic) const {
+    if (topic != queue::Topic::metrics) return 0;
+    const std::lock_guard lock(mutex_);
+    size_t count = 0;
+    for (uint64_t bytes = bytes_; bytes > bytes_max_ && count + 1 < records_.size(); ++count)
+        bytes -= memory_of(*records_[count]);
+    return begin_ + count;
 }
 
 Result<std::vector<queue::RecordPtr>> MemorySpool::read(queue::Topic /*topic*/,

@@ -9,14 +9,17 @@
 
 namespace belfry::forward {
 
-/// Holds an agent's records until they are delivered, up to a size beyond which the oldest are dropped. For the uplink's
-/// thread, unless noted.
+/// Holds an agent's records until they are delivered. Beyond its size, the readers drop the oldest ones, because only they can
+/// count the items. The spool drops records itself only if a reader is stuck at twice that size. For the uplink's thread, unless
+/// noted.
 class Spool {
   public:
     virtual ~Spool() = default;
 
     [[nodiscard]] virtual uint64_t begin_offset(queue::Topic topic) const = 0;
     [[nodiscard]] virtual uint64_t end_offset(queue::Topic topic) const = 0;
+    /// The records below it exceed the spool's size.
+    [[nodiscard]] virtual uint64_t overflow_offset(queue::Topic topic) const = 0;
     /// At least one record, unless none follows. Records that are gone are skipped.
     [[nodiscard]] virtual Result<std::vector<queue::RecordPtr>> read(queue::Topic topic,
                                                                      uint64_t offset,
@@ -49,6 +52,7 @@ class MemorySpool final : public Spool {
 
     [[nodiscard]] uint64_t begin_offset(queue::Topic topic) const override;
     [[nodiscard]] uint64_t end_offset(queue::Topic topic) const override;
+    [[nodiscard]] uint64_t overflow_offset(queue::Topic topic) const override;
     [[nodiscard]] Result<std::vector<queue::RecordPtr>> read(queue::Topic topic,
                                                              uint64_t offset,
                                                              uint64_t limit_bytes) const override;

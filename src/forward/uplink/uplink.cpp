@@ -17,6 +17,11 @@ constexpr int64_t UPLINK_IDLE_MS = 5'000;  // also how soon an idle agent notice
 constexpr int64_t UPLINK_BACKOFF_MS_MIN = 250;
 constexpr int64_t FORBIDDEN_TENANT_BACKOFF_MS = 60'000;
 constexpr int64_t FORBIDDEN_TENANT_KEPT_MS = 86'400'000;
+// An item that is too large for a proxy is retried after this time, and takes at most a tenth of the link.
+constexpr int64_t OVERSIZED_RETRY_MS = 10'000;
+constexpr int64_t OVERSIZED_RETRY_FACTOR = 10;
+constexpr std::string_view OVERSIZED_ERROR =
+    "HTTP 413 (not from Belfry) for a single item; raise the proxy's body size limit";
 constexpr int64_t LOSS_SHOWN_MS = 3'600'000;
 // Between two checkpoints at most. They release the spool, and limit the samples that a crash sends again.
 constexpr int64_t CHECKPOINT_MS = 300'000;
@@ -28,6 +33,10 @@ constexpr int64_t TRICKLE_BURST = 10;
 
 LogLimiter checkpoint_log;
 LogLimiter overflow_log;
+
+std::string items_key_of(const DestinationConfig& config) {
+    return config.name + "@items";
+}
 
 Link::Exchange http_exchange(const DestinationConfig& config, Clock& clock, int cancel_fd) {
     const auto connection = std::make_shared<http::FetchConnection>(
@@ -66,6 +75,7 @@ struct Uplink::Stream {
     /// Any thread. An error ends with the last waiting record, even if that was dropped instead of delivered.
     [[nodiscard]] std::string trouble() const {
         std::string out = sender.trouble();
+        if (has_oversized && (out.empty() || out == sender.rejection())) return std::string(OVERSIZED_ERROR);
         return waiting_records > 0 || out == sender.rejection() ? out : "";
     }
 
@@ -85,12 +95,15 @@ struct Uplink::Stream {
     int64_t trickle_due_ms = INT64_MIN;
     uint64_t catch_up_offset = 0;  // what is below it and not sent by `catch_up_ms` is deferred
     int64_t catch_up_ms = 0;
+    int64_t overflow_shown_until_ms = INT64_MIN;
     uint64_t oldest_offset = OPEN_END;  // of `oldest_ms`
 
     // for `status`
     std::atomic<uint64_t> waiting_records = 0;
     std::atomic<int64_t> oldest_ms = NEVER_MS;  // wall time
     std::atomic<uint64_t> lost_records = 0;
+    std::atomic<uint64_t> overflow_items = 0;
+    std::atomic<bool> has_oversized = false;
     std::atomic<int64_t> loss_shown_until_ms = INT64_MIN;
     std::atomic<bool> waits_for_clock = false;
 };
@@ -119,11 +132,15 @@ Result<std::unique_ptr<Uplink>> Uplink::open(Parts parts) {
     const ClockSteps& steps = out->steps_.emplace(with.clock, with.uptime_ms, with.spool, saved.corrections);
     for (const DestinationConfig& config : with.destinations) {
         Stream& stream = *out->streams_.emplace_back(std::make_unique<Stream>(with, config, steps, saved));
-        if (const auto lost = saved.unreported_losses.find(config.name); lost != saved.unreported_losses.end()) {
+        const auto restore = [&](const std::string& key, std::atomic<uint64_t>& count) {
+            const auto lost = saved.unreported_losses.find(key);
+            if (lost == saved.unreported_losses.end()) return;
             out->unreported_losses_.insert(*lost);
-            stream.lost_records = lost->second;
+            count = lost->second;
             stream.note_loss(with.clock);
-        }
+        };
+        restore(config.name, stream.lost_records);
+        restore(items_key_of(config), stream.overflow_items);
         TRY(with.spool.add_reader(stream.reader, stream.topic, stream.backlog.first_offset()));
     }
     out->observe_clock();
@@ -170,14 +187,13 @@ int64_t Uplink::step() {
     const Clock& clock = parts_.clock;
     observe_clock();
     handshake_ = {};
-    for (const auto& stream : streams_) {
-        stream->backlog.prune();
+    drop_overflow();
+    for (const auto& stream : streams_)
         if (current_due_ms(*stream) <= clock.monotonic_ms()) send_current(*stream);
-    }
     for (size_t i = 0; i < streams_.size(); ++i) {
         Stream& stream = *streams_[deferred_turn_++ % streams_.size()];
         if (deferred_due_ms(stream) > clock.monotonic_ms()) continue;
-        send(stream, *stream.backlog.deferred());
+        send(stream, *stream.backlog.deferred(clock.monotonic_ms()));
         break;
     }
     const int64_t now_ms = clock.monotonic_ms();
@@ -188,6 +204,20 @@ int64_t Uplink::step() {
     }
     if (unsaved_bytes_ >= CHECKPOINT_BYTES || now_ms - checkpoint_ms_ >= CHECKPOINT_MS) save_checkpoint();
     return std::max(due_ms, now_ms) - now_ms;
+}
+
+void Uplink::drop_overflow() {
+    bool has_dropped = false;
+    for (const auto& stream : streams_) {
+        stream->backlog.prune();
+        const Result<bool> dropped = stream->backlog.drop_overflow();
+        if (uint64_t more = 0; !dropped.ok() && overflow_log.allow(&more))
+            log_error("forward", "cannot read the full backlog", {{"error", dropped.error().message}, {"more", more}});
+        has_dropped = has_dropped || (dropped.ok() && *dropped);
+        stream->backlog.prune();
+        publish_losses(*stream);
+    }
+    if (has_dropped) save_checkpoint();  // with the counts, before the spool deletes the records
 }
 
 bool Uplink::is_sendable(const Stream& stream, const Backlog::Range& range) const {
@@ -203,7 +233,7 @@ int64_t Uplink::current_due_ms(Stream& stream) const {
 }
 
 int64_t Uplink::deferred_due_ms(Stream& stream) const {
-    const Backlog::Range* range = stream.backlog.deferred();
+    const Backlog::Range* range = stream.backlog.deferred(parts_.clock.monotonic_ms());
     return range != nullptr && is_sendable(stream, *range) ? stream.retry_ms : NEVER_MS;
 }
 
@@ -275,6 +305,7 @@ Status Uplink::send_piece(Stream& stream, Backlog::Range& range) {
     Link::Request request = TRY(fit_to_link(stream, range));
     if (stream.config.protocol != Protocol::remote_write && !std::exchange(range.unsent.in_doubt, true))
         save_checkpoint();
+    const int64_t began_ms = parts_.clock.monotonic_ms();
     PostAnswer answer = TRY(link_.send(request));
     if (answer.status == UNKNOWN_DICTIONARY_STATUS) {
         request = TRY(fit_to_link(stream, range));
@@ -283,7 +314,7 @@ Status Uplink::send_piece(Stream& stream, Backlog::Range& range) {
     const uint64_t items = range.pieces.front().content.items;
     const Verdict verdict = stream.sender.account(answer, request.body.size(), items);
     const bool is_forbidden = answer.status == 403 && stream.config.other_tenants;
-    if (is_forbidden && is_abandoned(stream, range)) {
+    if (is_forbidden && !answer.is_foreign && is_abandoned(stream, range)) {
         (void)stream.sender.drop("refused", items, answer.status, "HTTP 403; other tenants require an admin key");
         stream.note_loss(parts_.clock);
         stream.backlog.pop(range);
@@ -312,11 +343,24 @@ Status Uplink::send_piece(Stream& stream, Backlog::Range& range) {
     range.unsent.in_doubt = false;
     if (verdict == Verdict::split) {
         if (stream.backlog.split(range)) return {};
+        if (answer.is_foreign) {
+            postpone_oversized(stream, range, parts_.clock.monotonic_ms() - began_ms);
+            return {};
+        }
         (void)stream.sender.drop("too_large", items, answer.status, "HTTP 413");
     }
     if (verdict != Verdict::taken) stream.note_loss(parts_.clock);
     stream.backlog.pop(range);
     return {};
+}
+
+void Uplink::postpone_oversized(Stream& stream, Backlog::Range& range, int64_t took_ms) {
+    const int64_t pause_ms = std::max(OVERSIZED_RETRY_MS, OVERSIZED_RETRY_FACTOR * took_ms);
+    if (!stream.backlog.has_postponed())
+        log_warn("forward", "request to destination failed; retrying",
+                 {{"destination", stream.config.name}, {"error", OVERSIZED_ERROR}});
+    requests_retried.at({stream.config.name}).add();
+    if (!stream.backlog.postpone(range, parts_.clock.monotonic_ms() + pause_ms)) back_off(stream, pause_ms);
 }
 
 /// Data that the key may not write holds every later segment of the spool, and would eventually fill the disk.
@@ -336,7 +380,7 @@ void Uplink::back_off(Stream& stream, int64_t at_least_ms) const {
     if (stream.backoff_ms > 2 * UPLINK_BACKOFF_MS_MIN) stream.catch_up_offset = 0;
 }
 
-void Uplink::publish(Stream& stream) {
+void Uplink::publish_losses(Stream& stream) {
     const DestinationConfig& config = stream.config;
     stream.builder->take_left_out([&](const char* reason, uint64_t items) {
         counters_of(config.protocol).dropped.at({config.name, reason}).add(items);
@@ -351,8 +395,26 @@ void Uplink::publish(Stream& stream) {
             log_error("forward", "records were dropped before they could be forwarded",
                       {{"destination", config.name}, {"records", lost}, {"more", more}});
     }
-    if (unreported_losses_.contains(config.name))
-        stream.note_loss(parts_.clock);  // its hour begins when the server can be told
+    if (const uint64_t items = stream.backlog.take_dropped_items(); items > 0) {
+        stream.overflow_items += items;
+        unreported_losses_[items_key_of(config)] += items;
+        const ItemCounters counters = counters_of(config.protocol);
+        counters.dropped.at({config.name, "overflow"}).add(items);
+        log_error("forward", "the backlog is full; dropped its oldest data",
+                  {{"destination", config.name}, {counters.items, items}});
+    }
+    // A loss is shown for an hour from when the server can be told.
+    if (unreported_losses_.contains(config.name)) stream.note_loss(parts_.clock);
+    if (unreported_losses_.contains(items_key_of(config))) {
+        stream.note_loss(parts_.clock);
+        stream.overflow_shown_until_ms = stream.loss_shown_until_ms;
+    }
+    if (parts_.clock.monotonic_ms() >= stream.overflow_shown_until_ms) stream.overflow_items = 0;
+}
+
+void Uplink::publish(Stream& stream) {
+    publish_losses(stream);
+    stream.has_oversized = stream.backlog.has_postponed();
     unsaved_bytes_ += stream.backlog.take_read_bytes();
     const uint64_t first = stream.backlog.first_offset();
     parts_.spool.advance(stream.reader, first);
@@ -395,11 +457,13 @@ std::vector<DestinationStatus> Uplink::status() const {
                                       ? "this host's clock is far behind; data is buffered until NTP sets it"
                                       : stream->trouble(),
                        .records_given_up = stream->lost_records,
-                       .rejection_status = stream->sender.rejection_status(),
+                       .rejection_status = stream->has_oversized ? 413 : stream->sender.rejection_status(),
                        .has_recent_loss = parts_.clock.monotonic_ms() < stream->loss_shown_until_ms,
                        .is_remote_write = stream->config.protocol == Protocol::remote_write,
                        .backlog = {{stream->waiting_records, now_ms - std::min(now_ms, stream->oldest_ms.load())}},
-                       .rejection = stream->sender.rejection()});
+                       .rejection = stream->sender.rejection(),
+                       .overflow_items = stream->overflow_items,
+                       .item_name = counters_of(stream->config.protocol).items});
     return out;
 }
 

@@ -60,6 +60,9 @@ class Uplink {
     [[nodiscard]] Result<Link::Request> fit_to_link(Stream& stream, Backlog::Range& range);
     [[nodiscard]] bool is_abandoned(const Stream& stream, const Backlog::Range& range) const;
     void back_off(Stream& stream, int64_t at_least_ms) const;
+    void postpone_oversized(Stream& stream, Backlog::Range& range, int64_t took_ms);
+    void drop_overflow();
+    void publish_losses(Stream& stream);
     void publish(Stream& stream);
     void save_checkpoint();
 

@@ -2,6 +2,7 @@
 
 #include "base/ascii.h"
 #include "base/number.h"
+#include "base/setting_names.h"
 
 namespace belfry::ingest::agent {
 namespace {
@@ -40,6 +41,32 @@ std::string joined(const std::vector<std::string>& names) {
     return out;
 }
 
+/// Like Python's `re.match`, the expression is anchored at the start only.
+Status read_device_pattern(const Fields& fields, std::string_view name, std::vector<model::Pattern>& out) {
+    const std::string text = TRY(fields.text(name, ""));
+    if (text.empty()) return {};
+    Result<model::Pattern> pattern = model::Pattern::make("^(?:" + text + ")");
+    if (!pattern.ok()) return fields.wrong(name, pattern.error().message);
+    out.push_back(*std::move(pattern));
+    return {};
+}
+
+Status read_device_filter(std::string_view plugin, const Fields& fields, DeviceFilter& out) {
+    if (plugin == "disk") {
+        TRY(read_device_pattern(fields, "device_blacklist_re", out.disks));
+        for (const std::string& types : TRY(fields.list("ignore_filesystem_types")))
+            for (size_t begin = 0, end = 0; begin < types.size(); begin = end + 1) {
+                end = std::min(types.find(',', begin), types.size());
+                out.file_system_types.emplace(trim_blanks(std::string_view(types).substr(begin, end - begin)));
+            }
+    } else if (plugin == "network") {
+        TRY(read_device_pattern(fields, "excluded_interface_re", out.interfaces));
+        for (std::string& name : TRY(fields.list("excluded_interfaces")))
+            out.interface_names.insert(std::move(name));
+    }
+    return {};
+}
+
 void read_plugin(
     std::string_view plugin, const YamlNode& node, std::string_view file, const CheckContext& context, CheckFile& out) {
     const YamlNode* instances = node.find("instances");
@@ -71,6 +98,10 @@ void read_plugin(
             out.warnings.push_back(period_ms.error().message);
         if (!is_system(plugin)) {
             out.checks.push_back(std::move(made));
+            continue;
+        }
+        if (const Status filtered = read_device_filter(plugin, read, out.excluded); !filtered.ok()) {
+            out.warnings.push_back(filtered.error().message + "; the check is skipped");
             continue;
         }
         out.system.emplace(plugin);
@@ -109,7 +140,10 @@ Result<ScheduledCheck> make_check(const CheckInstance& instance,
     const Fields fields(instance, context);
     // not among the members below: a return from there leaks those before it
     std::unique_ptr<Check> check = TRY(plugin->make(fields));
-    if (const auto unused = fields.unused(); !unused.empty())
+    const std::vector<std::string> unused = fields.unused();
+    if (const auto needed = std::ranges::find_if(unused, controls_data_flow); needed != unused.end())
+        return fields.wrong(*needed, "is not supported");
+    if (!unused.empty())
         warnings.push_back(fmt::format("{}: {}: {} is ignored", instance.place, instance.plugin, joined(unused)));
     return ScheduledCheck{
         .plugin = instance.plugin, .place = instance.place, .period_ms = instance.period_ms, .check = std::move(check)};

@@ -2,6 +2,7 @@
 
 #include "base/clock.h"
 #include "base/yaml.h"
+#include "ingest/agent/device_filter.h"
 #include "ingest/agent/measurement.h"
 
 #include <cstdint>
@@ -50,6 +51,7 @@ struct CheckFile {
     std::vector<CheckInstance> checks;
     std::set<std::string> system;       // "cpu", "disk", "load", "memory", "network": of the host's own readings
     std::vector<std::string> warnings;  // what is not done, with its place
+    DeviceFilter excluded = {};
 };
 
 /// A file of checks in the form of monasca-agent's conf.d: `init_config` and `instances` of the plugin that the file is

@@ -15,7 +15,7 @@ class MemoryUplink final : public MeasurementSender {
     void stop() override;
     /// `waiting` counts records, and `dropped` is known only after `stop`.
     [[nodiscard]] Totals totals() const override;
-    [[nodiscard]] forward::DestinationStatus status() const { return uplink_->status().front(); }
+    [[nodiscard]] forward::DestinationStatus status() const override { return uplink_->status().front(); }
 
   private:
     MemoryUplink(const Clock& clock, uint64_t bytes_max) : spool_(clock, bytes_max) {}

@@ -2,11 +2,18 @@
 
 #include "base/json.h"
 #include "base/log.h"
+#include "forward/uplink/format.h"
 #include "forward/verdict.h"
+#include "http/server_header.h"
 
 #include <chrono>
 
 namespace belfry::ingest::agent {
+namespace {
+
+constexpr int64_t OVERFLOW_SHOWN_MS = 3'600'000;
+
+}  // namespace
 
 std::string to_json(const Measurement& m) {
     JsonWriter json;
@@ -33,7 +40,11 @@ Sender::Sender(const SenderConfig& config, Clock& clock, http::Url url)
       clock_(clock),
       target_(url.path + "/metrics"),
       connection_(clock, url, config.connection),
-      token_(config.key) {}
+      token_(config.key) {
+    if (url.path.ends_with(BELFRY_MONASCA_PATH))
+        server_check_.emplace(
+            url.path.substr(0, url.path.size() - BELFRY_MONASCA_PATH.size()).append(forward::UPLINK_PATH));
+}
 
 Sender::~Sender() {
     stop();
@@ -58,6 +69,9 @@ void Sender::add(Measurements measurements) {
         waiting_bytes_ -= waiting_.front().size();
         waiting_.pop_front();
         ++totals_.dropped;
+        const int64_t now_ms = clock_.monotonic_ms();
+        if (now_ms - std::exchange(overflow_ms_, now_ms) >= OVERFLOW_SHOWN_MS) overflow_items_ = 0;
+        ++overflow_items_;
     }
     wake_.notify_all();
 }
@@ -67,6 +81,32 @@ Sender::Totals Sender::totals() const {
     Totals out = totals_;
     out.waiting = waiting_.size();
     return out;
+}
+
+forward::DestinationStatus Sender::status() const {
+    const std::lock_guard lock(mutex_);
+    forward::DestinationStatus out;
+    out.trouble = trouble_;
+    out.overflow_items = clock_.monotonic_ms() - overflow_ms_ < OVERFLOW_SHOWN_MS ? overflow_items_ : 0;
+    out.item_name = "samples";
+    return out;
+}
+
+void Sender::set_trouble(std::string trouble) {
+    const std::lock_guard lock(mutex_);
+    const int64_t now_ms = clock_.monotonic_ms();
+    if (!trouble.empty() && now_ms - overflow_ms_ < OVERFLOW_SHOWN_MS) overflow_ms_ = now_ms;
+    trouble_ = std::move(trouble);
+}
+
+bool Sender::is_foreign(const http::FetchRequest& request, const http::FetchResponse& response) {
+    if (server_check_)
+        return server_check_->is_foreign(request, response,
+                                         [this](const auto& next) { return connection_.send(next); });
+    if (!response.header(http::SERVER_HEADER).empty()) return false;
+    // The Monasca API accepts metrics with 204, and explains a rejection in JSON.
+    if (response.status / 100 == 2) return response.status != 204;
+    return forward::judge(response.status) != forward::Verdict::again && !JsonView::parse(response.body).ok();
 }
 
 void Sender::run() {
@@ -123,6 +163,7 @@ Sender::Fate Sender::send(const std::string& body, uint64_t count) {
     const auto failed = [&](const std::string& why) {
         if (std::exchange(was_well_, false))
             log_warn("agent", "send failed; retrying", {{"metrics", count}, {"error", why}});
+        set_trouble(why);
         return Fate::later;
     };
     // a token that has ended is renewed once
@@ -136,7 +177,9 @@ Sender::Fate Sender::send(const std::string& body, uint64_t count) {
         request.progress_resets_timeout = true;
         const auto response = connection_.send(request);
         if (!response.ok()) return failed(response.error().message);
-        const forward::Verdict verdict = forward::judge(response->status, response->body);
+        const bool is_other_server = is_foreign(request, *response);
+        const forward::Verdict verdict = forward::judge(response->status, response->body, is_other_server);
+        if (verdict != forward::Verdict::again) set_trouble("");
         if (verdict == forward::Verdict::taken) {
             if (!std::exchange(was_well_, true)) log_info("agent", "sending resumed");
             return Fate::sent;
@@ -145,9 +188,11 @@ Sender::Fate Sender::send(const std::string& body, uint64_t count) {
             token_.clear();
             continue;
         }
-        const std::string why = fmt::format("status {}: {}", response->status, response->body.substr(0, 200));
-        if (verdict == forward::Verdict::again) return failed(why);
+        const std::string why =
+            fmt::format("status {}{}: {}", response->status, is_other_server ? " (not from the server)" : "",
+                        response->body.substr(0, 200));
         if (verdict == forward::Verdict::split && count > 1) return Fate::too_large;
+        if (verdict == forward::Verdict::again || is_other_server) return failed(why);
         log_warn("agent", "the server rejected metrics", {{"metrics", count}, {"error", why}});
         return Fate::refused;
     }

@@ -1,6 +1,8 @@
 #pragma once
 
 #include "base/clock.h"
+#include "forward/forwarder.h"
+#include "forward/server_check.h"
 #include "http/fetch.h"
 #include "ingest/agent/measurement.h"
 
@@ -8,10 +10,14 @@
 #include <deque>
 #include <memory>
 #include <mutex>
+#include <optional>
 #include <string>
+#include <string_view>
 #include <thread>
 
 namespace belfry::ingest::agent {
+
+inline constexpr std::string_view BELFRY_MONASCA_PATH = "/monasca/v2.0";
 
 /// Where `belfry agent` reports to, and as whom.
 struct SenderConfig {
@@ -36,6 +42,7 @@ class MeasurementSender {
         uint64_t sent = 0, refused = 0, dropped = 0, waiting = 0;  // measurements
     };
     [[nodiscard]] virtual Totals totals() const = 0;
+    [[nodiscard]] virtual forward::DestinationStatus status() const = 0;
 };
 
 /// Sends measurements by POST .../metrics, newest first, from a thread of its own. What cannot be sent waits, within
@@ -50,6 +57,7 @@ class Sender final : public MeasurementSender {
     void add(Measurements measurements) override;
     void stop() override;
     [[nodiscard]] Totals totals() const override;
+    [[nodiscard]] forward::DestinationStatus status() const override;
 
     static constexpr int64_t RETRY_MS_MAX = 30'000;
 
@@ -58,6 +66,8 @@ class Sender final : public MeasurementSender {
     void run();
     enum class Fate { sent, refused, too_large, later };
     [[nodiscard]] Fate send(const std::string& body, uint64_t count);
+    [[nodiscard]] bool is_foreign(const http::FetchRequest& request, const http::FetchResponse& response);
+    void set_trouble(std::string trouble);
     [[nodiscard]] Status get_token();
 
     const SenderConfig config_;
@@ -65,6 +75,7 @@ class Sender final : public MeasurementSender {
     const std::string target_;
     http::FetchConnection connection_;  // of the thread, like the token
     std::string token_;
+    std::optional<forward::ServerCheck> server_check_;  // if the server is Belfry
     bool was_well_ = true;
 
     mutable std::mutex mutex_;  // guards what follows
@@ -72,6 +83,9 @@ class Sender final : public MeasurementSender {
     std::deque<std::string> waiting_;  // one metric as JSON each, oldest first
     uint64_t waiting_bytes_ = 0;
     Totals totals_;
+    std::string trouble_;          // of the last attempt
+    uint64_t overflow_items_ = 0;  // see `DestinationStatus`
+    int64_t overflow_ms_ = 0;      // monotonic; of the last overflow, or of the end of its outage
     bool stopping_ = false;
     std::thread thread_;
 };

@@ -40,8 +40,12 @@ std::string_view plugin_of(std::string_view name) {
 
 class SystemCheck final : public Check {
   public:
-    SystemCheck(Clock& clock, std::string hostname, std::string root, std::set<std::string> plugins)
-        : clock_(clock), reader_(std::move(root)), metrics_(std::move(hostname)), plugins_(std::move(plugins)) {}
+    SystemCheck(
+        Clock& clock, std::string hostname, std::string root, std::set<std::string> plugins, DeviceFilter excluded)
+        : clock_(clock),
+          reader_(std::move(root)),
+          metrics_(std::move(hostname), std::move(excluded)),
+          plugins_(std::move(plugins)) {}
 
     Status run(Measurements& out) override {
         const int64_t start_ns = clock_.monotonic_ns();
@@ -67,11 +71,10 @@ class SystemCheck final : public Check {
 
 }  // namespace
 
-std::unique_ptr<Check> make_system_check(Clock& clock,
-                                         std::string hostname,
-                                         std::string root,
-                                         std::set<std::string> plugins) {
-    return std::make_unique<SystemCheck>(clock, std::move(hostname), std::move(root), std::move(plugins));
+std::unique_ptr<Check> make_system_check(
+    Clock& clock, std::string hostname, std::string root, std::set<std::string> plugins, DeviceFilter excluded) {
+    return std::make_unique<SystemCheck>(clock, std::move(hostname), std::move(root), std::move(plugins),
+                                         std::move(excluded));
 }
 
 void SystemMetrics::add(std::string_view name, double value, std::string_view dimension, std::string_view is) {
@@ -155,6 +158,7 @@ void SystemMetrics::map_file_systems(const host::HostDetails& details) {
     double total = 0, used_of_all = 0;
     for (const auto& fs : details.file_systems) {
         if (fs.failed || fs.size_bytes == 0) continue;
+        if (excluded_.excludes_disk(fs.mount.device) || excluded_.file_system_types.contains(fs.mount.type)) continue;
         const auto used = static_cast<double>(fs.size_bytes - fs.free_bytes);
         total += static_cast<double>(fs.size_bytes);
         used_of_all += used;
@@ -176,6 +180,7 @@ void SystemMetrics::map_file_systems(const host::HostDetails& details) {
 void SystemMetrics::map_disks(const host::HostSnapshot& snapshot) {
     Counters now;
     for (const host::DiskStat& disk : snapshot.disks) {
+        if (excluded_.excludes_disk(disk.device)) continue;
         auto& fields = now[std::string(disk.device)];
         fields.assign(disk.fields.begin(), disk.fields.end());
         const auto last = last_disks_.find(disk.device);
@@ -192,6 +197,7 @@ void SystemMetrics::map_disks(const host::HostSnapshot& snapshot) {
 void SystemMetrics::map_network(const host::HostSnapshot& snapshot, const host::HostDetails& details) {
     Counters now;
     for (const host::NetworkDevice& device : snapshot.network) {
+        if (excluded_.excludes_interface(device.device)) continue;
         if (device.device.starts_with("lo")) continue;
         auto& counters = now[std::string(device.device)];
         counters.assign(device.counters.begin(), device.counters.end());
@@ -205,7 +211,7 @@ void SystemMetrics::map_network(const host::HostSnapshot& snapshot, const host::
     }
     last_network_ = std::move(now);
     for (const auto& interface : details.interfaces)
-        if (!interface.device.starts_with("lo"))
+        if (!interface.device.starts_with("lo") && !excluded_.excludes_interface(interface.device))
             add("net.int_status", interface.state == "up" ? 0 : 1, "device", interface.device);
 }
 

@@ -12,7 +12,8 @@ namespace belfry::ingest::agent {
 /// and shares are of the time since the reading before, so the first one has none. One thread.
 class SystemMetrics {
   public:
-    explicit SystemMetrics(std::string hostname) : hostname_(std::move(hostname)) {}
+    explicit SystemMetrics(std::string hostname, DeviceFilter excluded = {})
+        : hostname_(std::move(hostname)), excluded_(std::move(excluded)) {}
 
     [[nodiscard]] Measurements map(const host::HostSnapshot& snapshot, const host::HostDetails& details);
     /// What the agent reports about itself.
@@ -28,6 +29,7 @@ class SystemMetrics {
     void map_file_systems(const host::HostDetails& details);
 
     std::string hostname_;
+    DeviceFilter excluded_;
     Measurements out_;
     int64_t time_ms_ = 0;
     double elapsed_s_ = 0;  // since the reading before; 0 at the first
@@ -41,6 +43,7 @@ class SystemMetrics {
 [[nodiscard]] std::unique_ptr<Check> make_system_check(Clock& clock,
                                                        std::string hostname,
                                                        std::string root,
-                                                       std::set<std::string> plugins = {});
+                                                       std::set<std::string> plugins = {},
+                                                       DeviceFilter excluded = {});
 
 }  // namespace belfry::ingest::agent

@@ -39,14 +39,14 @@ Status read_authorization(const YamlNode& node, const std::string& directory, Ht
     return fields.finish();
 }
 
-Status read_connection(const YamlNode& map,
+Status read_connection(YamlFields& fields,
                        const std::string& directory,
                        HttpAccess& out,
                        std::vector<std::string>& warnings) {
-    http::ConnectionOptions read = TRY(http::read_connection_options(map, directory, warnings));
+    http::ConnectionOptions read = TRY(http::read_connection_options(fields.node(), directory, warnings));
     if (http::has_partial_key_pair(read.tls))
-        return make_error(Code::invalid, "line {}: tls_config needs both a certificate and its key, or neither",
-                          map.find("tls_config")->line());
+        fields.fail(fields.node().find("tls_config")->line(),
+                    "tls_config needs both a certificate and its key, or neither");
     if (read.proxy.environment == http::ProxyEnvironment::automatic)
         read.proxy.environment = http::ProxyEnvironment::ignored;
     out.tls = std::move(read.tls);
@@ -94,11 +94,11 @@ std::string host_and_port(std::string_view host, std::string_view port) {
                                                     : fmt::format("[{}]:{}", host, port);
 }
 
-void read_access(YamlFields& fields,
-                 const std::string& directory,
-                 const std::string& where,
-                 HttpAccess& out,
-                 std::vector<std::string>& warnings) {
+Status read_access(YamlFields& fields,
+                   const std::string& directory,
+                   const std::string& where,
+                   HttpAccess& out,
+                   std::vector<std::string>& warnings) {
     int ways = 0;
     if (const YamlNode* node = fields.take("basic_auth")) {
         ways++;
@@ -117,21 +117,20 @@ void read_access(YamlFields& fields,
     if (ways > 1) fields.fail(fields.line(), "only one of basic_auth, authorization and bearer_token may be set");
     for (const std::string_view key : http::CONNECTION_KEYS)
         fields.ignore(key);
-    fields.check(read_connection(fields.node(), directory, out, warnings), fields.line());
     if (const YamlNode* node = fields.take("http_headers"))
         fields.check(read_headers(*node, directory, out), node->line());
     fields.flag("follow_redirects", out.follow_redirects);
     bool http2 = true;
     fields.flag("enable_http2", http2);  // HTTP/1.1 is spoken to every server; nothing is lost by it
     if (const YamlNode* node = fields.take("oauth2"))
-        warnings.push_back(
-            fmt::format("line {}: oauth2 of {} is not supported: requests carry no token", node->line(), where));
+        return make_error(Code::invalid, "line {}: oauth2 of {} is not supported", node->line(), where);
     for (const char* section : {"basic_auth", "authorization"})
         if (const YamlNode* node = fields.node().find(section))
             for (const auto& [key, value] : node->items())
                 if (key.text().ends_with("_ref"))
-                    warnings.push_back(
-                        fmt::format("line {}: {} of {} is not supported", key.line(), key.text(), where));
+                    return make_error(Code::invalid, "line {}: {} of {} is not supported", key.line(), key.text(),
+                                      where);
+    return read_connection(fields, directory, out, warnings);
 }
 
 }  // namespace belfry::ingest::scrape

@@ -9,12 +9,13 @@
 namespace belfry::ingest::scrape {
 
 /// Reads what a scrape config and a discovery have in common: basic_auth, authorization, tls_config, http_headers, ...
-/// out of the same map. What is known and not used goes to `warnings`.
-void read_access(YamlFields& fields,
-                 const std::string& directory,
-                 const std::string& where,
-                 HttpAccess& out,
-                 std::vector<std::string>& warnings);
+/// out of the same map. A syntax error goes to `fields`. The result is an error if a proxy, TLS or authentication setting
+/// cannot be applied, and no request may be sent then.
+[[nodiscard]] Status read_access(YamlFields& fields,
+                                 const std::string& directory,
+                                 const std::string& where,
+                                 HttpAccess& out,
+                                 std::vector<std::string>& warnings);
 
 [[nodiscard]] std::string join_path(const std::string& directory, const std::string& path);
 /// "host:port", with an IPv6 address in brackets.

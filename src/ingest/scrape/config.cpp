@@ -56,6 +56,7 @@ struct Reader {
                       std::string_view key,
                       JobConfig& job,
                       const std::function<Status(const YamlNode&)>& read);
+    void reject_source(JobConfig& job, const std::string& message);
     void read_common(YamlFields& fields, Defaults& values);
     void warn_unused(YamlFields& fields, std::string_view key, std::string_view why) {
         if (const YamlNode* node = fields.take(key))
@@ -186,6 +187,11 @@ Status Reader::read_global(const YamlNode& node) {
     return fields.finish(&out.warnings);
 }
 
+void Reader::reject_source(JobConfig& job, const std::string& message) {
+    job.error = message;
+    out.warnings.push_back(fmt::format("{}; job {} gets no targets from this service discovery", message, job.name));
+}
+
 // An invalid entry does not fail the file, which earlier releases accepted with any content here.
 void Reader::read_sources(YamlFields& fields,
                           std::string_view key,
@@ -193,14 +199,9 @@ void Reader::read_sources(YamlFields& fields,
                           const std::function<Status(const YamlNode&)>& read) {
     const YamlNode* list = fields.take(key);
     if (list == nullptr) return;
-    const auto reject = [&](const std::string& message) {
-        job.error = message;
-        out.warnings.push_back(
-            fmt::format("{}; job {} gets no targets from this service discovery", message, job.name));
-    };
-    if (!list->is_sequence()) return reject(fmt::format("line {}: {} must be a list", list->line(), key));
+    if (!list->is_sequence()) return reject_source(job, fmt::format("line {}: {} must be a list", list->line(), key));
     for (size_t i = 0; i < list->size(); i++)
-        if (const Status status = read(list->at(i)); !status.ok()) reject(status.error().message);
+        if (const Status status = read(list->at(i)); !status.ok()) reject_source(job, status.error().message);
 }
 
 void Reader::read_discoveries(const YamlNode& node, YamlFields& fields, JobConfig& job) {
@@ -229,12 +230,16 @@ void Reader::read_discoveries(const YamlNode& node, YamlFields& fields, JobConfi
             HttpDiscovery found;
             entry.text("url", found.url);
             entry.duration_ms("refresh_interval", found.refresh_ms);
-            read_access(entry, directory, "HTTP discovery of job " + job.name, found.access, out.warnings);
+            const Status usable =
+                read_access(entry, directory, "HTTP discovery of job " + job.name, found.access, out.warnings);
             if (Result<http::Url> url = http::parse_url(found.url.substr(0, found.url.find('?'))); !url.ok())
                 entry.fail(list->at(i).line(), url.error().message);
             found.refresh_ms = std::max<int64_t>(found.refresh_ms, 1'000);
             fields.check(entry.finish(&out.warnings), list->at(i).line());
-            job.urls.push_back(std::move(found));
+            if (usable.ok())
+                job.urls.push_back(std::move(found));
+            else
+                reject_source(job, usable.error().message);
         }
     }
     read_sources(fields, "kubernetes_sd_configs", job, [&](const YamlNode& entry) -> Status {
@@ -308,11 +313,20 @@ Status Reader::read_job(const YamlNode& node) {
     fields.flag("enable_compression", job->compression);
     fields.count("native_histogram_bucket_limit", job->limits.native_buckets);
     warn_unused(fields, "native_histogram_min_bucket_factor", ": native histograms are always stored");
-    read_access(fields, directory, "job " + job->name, job->access, out.warnings);
+    const Status usable = read_access(fields, directory, "job " + job->name, job->access, out.warnings);
     read_steps(fields, "relabel_configs", job->relabel);
     read_steps(fields, "metric_relabel_configs", job->metric_relabel);
     read_discoveries(node, fields, *job);
     if (Status status = fields.finish(&out.warnings); !status.ok()) return status;
+    if (!usable.ok()) {
+        job->error = usable.error().message;
+        job->groups.clear();
+        job->files.clear();
+        job->urls.clear();
+        job->kubernetes.clear();
+        job->dns.clear();
+        out.warnings.push_back(fmt::format("{}; job {} is not scraped", job->error, job->name));
+    }
     job->fingerprint = fmt::format("{}\n{} {} {} {} {} {} {} {} {} {}", print_yaml(node, {}), job->interval_ms,
                                    job->timeout_ms, job->limits.body_bytes, job->limits.samples, job->limits.targets,
                                    job->limits.labels, job->limits.label_name_bytes, job->limits.label_value_bytes,
@@ -373,7 +387,12 @@ Status Reader::read_document(std::string_view text) {
     if (jobs != nullptr && !fields.failed()) fields.check(read_jobs(*jobs), jobs->line());
     if (!out.includes.empty() && !fields.failed())
         fields.check(read_more_files(), root.find("scrape_config_files")->line());
-    warn_unused(fields, "alerting", ": Belfry routes alerts itself (alarms.routing_file), without relabeling");
+    if (const YamlNode* alerting = root.find("alerting"); alerting != nullptr && !out.rule_files.empty())
+        if (const YamlNode* steps = alerting->find("alert_relabel_configs"); steps != nullptr && steps->size() > 0)
+            fields.fail(steps->line(),
+                        "alert_relabel_configs is not supported; change the labels in the rules, or drop alerts in the "
+                        "routing");
+    warn_unused(fields, "alerting", ": Belfry routes alerts itself (alarms.routing_file)");
     for (const char* key : {"storage", "remote_read", "tracing", "otlp", "runtime"})
         warn_unused(fields, key, "");
     for (const char* key : {"remote_write", "belfry_traces", "belfry_logs"})

@@ -76,7 +76,7 @@ void read_server(const YamlNode& node,
     fields.text("api_server", out.api_server);
     fields.text("kubeconfig_file", out.kubeconfig_file);
     out.kubeconfig_file = join_path(directory, out.kubeconfig_file);
-    read_access(fields, directory, "Kubernetes discovery", out.http, warnings);
+    fields.check(read_access(fields, directory, "Kubernetes discovery", out.http, warnings), node.line());
     const http::TlsOptions& tls = out.http.tls;
     const bool has_tls = tls.skip_verify || !tls.ca_file.empty() || !tls.ca_text.empty() ||
                          !tls.certificate_file.empty() || !tls.certificate_text.empty();
@@ -84,8 +84,7 @@ void read_server(const YamlNode& node,
         if (has_tls || out.http.has_basic || !out.http.authorization_type.empty() || !out.http.headers.empty())
             fields.fail(node.line(), "credentials, headers and tls_config of Kubernetes discovery need api_server");
         if (out.http.proxy != HttpAccess().proxy)
-            warnings.push_back(
-                fmt::format("line {}: the proxy of Kubernetes discovery is ignored without api_server", node.line()));
+            fields.fail(node.line(), "the proxy of Kubernetes discovery needs api_server");
         return;
     }
     if (!out.kubeconfig_file.empty()) fields.fail(node.line(), "only one of api_server and kubeconfig_file may be set");

@@ -33,11 +33,14 @@ class ScrapeConfigWriter {
 
     Result<std::string> write(const std::string& name) {
         if (endpoint_.has("oauth2")) return make_error(Code::invalid, "oauth2 is not supported");
-        if (const std::string proxy = endpoint_.string_or("proxyUrl", ""); !proxy.empty()) {
+        if (const std::string proxy = endpoint_.string_or("proxyUrl", ""); !proxy.empty())
             (void)TRY(http::parse_proxy_url(proxy).context("proxyUrl"));
-            if (endpoint_.has("proxyConnectHeader"))
-                return make_error(Code::invalid, "proxyConnectHeader is not supported");
-        }
+        if (endpoint_.has("proxyConnectHeader") &&
+            (!endpoint_.string_or("proxyUrl", "").empty() || endpoint_.bool_or("proxyFromEnvironment", false)))
+            return make_error(Code::invalid, "proxyConnectHeader is not supported");
+        // A class holds TLS, authorization and relabeling settings.
+        if (!spec_.string_or("scrapeClass", "").empty())
+            return make_error(Code::invalid, "scrapeClass is not supported");
         json_.begin_object().key("global").begin_object();
         json_.field("scrape_interval", format_duration_ms(config_.interval_ms)).end_object();
         json_.key("scrape_configs").begin_array().begin_object().field("job_name", name);
@@ -290,8 +293,8 @@ Result<KubernetesSource> monitor_source(Kind kind,
 
 Result<JobConfig> read_written_job(const std::string& text) {
     Result<ScrapeFile> file = read_scrape_config(text, "");
-    if (file.ok()) return *file->jobs.front();
-    Error error = std::move(file).error();
+    if (file.ok() && file->jobs.front()->error.empty()) return *file->jobs.front();
+    Error error = file.ok() ? make_error(Code::invalid, "{}", file->jobs.front()->error) : std::move(file).error();
     constexpr std::string_view LINE = "line 1: ";  // of a text that the user has never seen
     while (error.message.starts_with(LINE))
         error.message.erase(0, LINE.size());

@@ -110,6 +110,16 @@ TEST_CASE("what another agent's file asks for and is not known here is told, and
     CHECK(cpu->warnings == std::vector<std::string>{"/c/cpu.yaml:3: cpu: send_rollup_stats is ignored"});
     CHECK(f.refusal("tcp_check:\n  instances:\n  - {host: h, port: 1, built_by: TcpCheck, speed: 9}\n") ==
           "checks.yaml:3: tcp_check: speed is ignored");
+    CHECK(f.refusal("http_check:\n  instances:\n  - {name: a, url: 'http://h/', proxy: 'http://p'}\n") ==
+          "checks.yaml:3: http_check: proxy is not supported");
+    const auto filters = f.parse(
+        "disk: {instances: [{device_blacklist_re: 'loop.*', ignore_filesystem_types: 'iso9660, tmpfs'}]}\n"
+        "network: {instances: [{excluded_interface_re: 'lo|vnet', excluded_interfaces: [eth1]}]}");
+    CHECK(filters->warnings.empty());
+    CHECK(filters->excluded.file_system_types == std::set<std::string>{"iso9660", "tmpfs"});
+    CHECK((filters->excluded.excludes_disk("/dev/loop0") && !filters->excluded.excludes_disk("sda")));
+    CHECK((filters->excluded.excludes_interface("vnet3") && filters->excluded.excludes_interface("eth1")));
+    CHECK_FALSE(filters->excluded.excludes_interface("wlo1"));
 }
 
 TEST_CASE("numbers and truth values may stand in quotes") {

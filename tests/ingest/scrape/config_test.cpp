@@ -114,6 +114,29 @@ scrape_configs:
     CHECK(file.shown.find("<secret>") != std::string::npos);
 }
 
+TEST_CASE("a job whose connection settings cannot be applied has no targets, and the others run") {
+    for (const char* setting : {"proxy_url: 'socks5://p:1080'", "oauth2: {client_id: a}", "tls_config: {ca_ref: a}",
+                                "basic_auth: {password_ref: a}"}) {
+        CAPTURE(setting);
+        const ScrapeFile file = read(fmt::format(R"(scrape_configs:
+- {{job_name: a, static_configs: [{{targets: ['h:1']}}], {0}}}
+- {{job_name: b, http_sd_configs: [{{url: 'http://h/', {0}}}]}}
+- {{job_name: c, static_configs: [{{targets: ['h:1']}}]}}
+)",
+                                                 setting));
+        CHECK((file.jobs.at(0)->groups.empty() && !file.jobs[0]->error.empty()));
+        CHECK((file.jobs.at(1)->urls.empty() && !file.jobs[1]->error.empty()));
+        CHECK((file.jobs.at(2)->groups.size() == 1 && file.jobs[2]->error.empty()));
+    }
+}
+
+TEST_CASE("unsupported relabeling is an error") {
+    CHECK(failure("global: {metric_relabel_configs: []}").ends_with("is not supported"));
+    CHECK(failure("scrape_configs: [{job_name: a, metricRelabelings: []}]").ends_with("is not supported"));
+    CHECK(failure("{rule_files: [a.yml], alerting: {alert_relabel_configs: [{action: labeldrop, regex: user}]}}")
+              .starts_with("line 1: alert_relabel_configs is not supported"));
+}
+
 TEST_CASE("what a newer Prometheus added is told, and all jobs run") {
     const ScrapeFile file = read(R"(global: {scrape_interval: 5s, shiny: true}
 fleet: {}

@@ -89,12 +89,15 @@ TEST_CASE("a PodMonitor skips finished pods") {
 
 TEST_CASE("a monitor cannot read the server's files or leave the allowed namespaces") {
     for (const char* endpoint : {R"({"bearerTokenFile":"/t"})", R"({"tlsConfig":{"keyFile":"/k"}})", R"({"oauth2":{}})",
+                                 R"({"proxyUrl":"http://p","proxyFromEnvironment":true})",
                                  R"({"bearerTokenSecret":{"name":"s","key":"missing"}})", R"({"interval":"soon"})"}) {
         const auto job =
             monitor_job(Kind::service_monitor, fmt::format(R"({{"selector":{{}},"endpoints":[{}]}})", endpoint));
         CHECK_FALSE(job->error.empty());
         CHECK(job->kubernetes.empty());
     }
+    CHECK(monitor_job(Kind::service_monitor, R"({"selector":{},"scrapeClass":"mtls","endpoints":[{}]})")->error ==
+          "scrapeClass is not supported");
     const ScraperConfig limited{.monitor_namespaces = {"shop"}};
     CHECK(monitor_job(Kind::service_monitor, R"({"selector":{},"namespaceSelector":{"matchNames":["bank"]}})", limited)
               ->error == R"(namespace "bank" is not in scrape.monitor_namespaces)");

@@ -20,7 +20,7 @@ Status load_http_config(const std::string& path, ingest::scrape::HttpAccess& out
     const YamlNode root = TRY(parse_yaml_document(text));
     YamlFields fields(root, "client configuration");
     std::vector<std::string> warnings;
-    ingest::scrape::read_access(fields, parent_dir(path), "the client configuration", out, warnings);
+    TRY(ingest::scrape::read_access(fields, parent_dir(path), "the client configuration", out, warnings));
     for (const std::string& warning : warnings)
         progress.note(fmt::format("{}: {}", path, warning));
     return fields.finish();
