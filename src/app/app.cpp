@@ -10,6 +10,7 @@
 #include "app/greeting.h"
 #include "app/host_name.h"
 #include "app/memory.h"
+#include "app/stored_retention.h"
 #include "app/support/diagnostics.h"
 #include "base/corruption.h"
 #include "base/log.h"
@@ -118,9 +119,11 @@ Status App::Running::begin_log(config::Loaded loaded, Clock& clock, DataDir data
     return {};
 }
 
-Result<std::unique_ptr<App>> App::start(const config::Loaded& loaded, Clock& clock) {
+Result<std::unique_ptr<App>> App::start(const config::Loaded& configured, Clock& clock) {
+    config::Loaded loaded = configured;
     const auto hold = [&] { return DataDir::hold(real_file_system(), loaded.config.server.data_dir); };
     std::optional<DataDir> data = TRY(hold());
+    TRY(settle_retention(loaded, real_file_system(), *data));
     config::Loaded in_effect = loaded;
     TRY(settle_agent_mode(in_effect.config, real_file_system(), *data));
     const Status prepared =

@@ -15,7 +15,7 @@ namespace belfry::app {
 class App {
   public:
     /// Opens, replays and listens; returns when requests are answered (the replay may still run: /-/ready tells).
-    [[nodiscard]] static Result<std::unique_ptr<App>> start(const config::Loaded& loaded, Clock& clock);
+    [[nodiscard]] static Result<std::unique_ptr<App>> start(const config::Loaded& configured, Clock& clock);
     /// Calls `stop`.
     ~App();
 

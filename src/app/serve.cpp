@@ -122,8 +122,6 @@ int serve(const config::Loaded& loaded) {
     http::set_ca_file(loaded.config.server.ca_file);
     if (const Status pinned = pin_server(loaded.config, loaded.config.forward.to); !pinned.ok())
         return fail(pinned.error());
-    for (const std::string& warning : retention_warnings(loaded.config))
-        log_warn("app", "a retention rule has no effect", {{"reason", warning}});
     const bool in_cluster = !loaded.config.cluster.secret_file.empty();
     // Blocked before any thread exists, so that only sigwait below gets them.
     const sigset_t signals = stop_signals(in_cluster);

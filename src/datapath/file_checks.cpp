@@ -118,6 +118,7 @@ constexpr FileKind FILE_KINDS[] = {
     {"tls/*.pem", whole_file<check_text<TextFormat::text>>, Impact::recoverable},
     {"clock", whole_file<check_text<TextFormat::text>>, Impact::recoverable},
     {"hostname", whole_file<check_text<TextFormat::text>>, Impact::recoverable},
+    {"retention.json", whole_file<check_text<TextFormat::json>>, Impact::data_loss},
     {"transform.position", whole_file<check_text<TextFormat::text>>, Impact::recoverable},
     {"log_*.json", whole_file<check_text<TextFormat::json>>, Impact::recoverable},
     {"cluster.json", whole_file<check_text<TextFormat::json>>, Impact::recoverable},

@@ -70,6 +70,7 @@ inline constexpr Entry READ_POSITIONS{.name = "log_sources.json", .in_backup = t
 inline constexpr Entry CERTIFICATES{.name = "tls", .in_backup = true, .is_secret = true};
 inline constexpr Entry CLOCK{.name = "clock", .in_backup = true};
 inline constexpr Entry HOST_NAME{.name = "hostname", .in_backup = true};
+inline constexpr Entry RETENTION{.name = "retention.json", .in_backup = true};
 inline constexpr Entry FORWARD_POSITIONS{.name = "forward"};
 inline constexpr Entry TRANSFORM_POSITION{.name = "transform.position"};
 inline constexpr Entry CAPTURED_TABLES{.name = "capture", .is_secret = true};
@@ -110,6 +111,7 @@ inline constexpr Entry ENTRIES[] = {entry::WAL,
                                     entry::CERTIFICATES,
                                     entry::CLOCK,
                                     entry::HOST_NAME,
+                                    entry::RETENTION,
                                     entry::FORWARD_POSITIONS,
                                     entry::TRANSFORM_POSITION,
                                     entry::CAPTURED_TABLES,

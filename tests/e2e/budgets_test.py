@@ -1,10 +1,16 @@
 """The cardinality budget, the disk budget and the retention settings."""
 import json
+import os
+import pathlib
 import random
+import shutil
+import subprocess
+import tempfile
 import time
+import urllib.parse
 
 from cluster_test import Cluster, wait
-from harness import Server, check, until, until_value
+from harness import BINARY, Server, check, until, until_value
 
 DAY_MS = 86_400_000
 API = "/api/v1/belfry/"
@@ -64,6 +70,43 @@ def test_a_saved_retention_is_confirmed_audited_and_survives_a_crash():
         server.flags = FAST
         server.start()
         check(call(server, "GET", "storage")[1]["retention_ms"] == 90 * DAY_MS, "a replaced value has returned")
+
+
+def test_a_start_without_the_configuration_keeps_the_retention():
+    retention = lambda server: call(server, "GET", "storage")[1]
+    with Server(*FAST, "--retention", "280d", "--set", "blob.retention=30d") as server:
+        check(push_day(server, 200) == 204 and push_day(server, 0) == 204, "push")
+        status, backup, _ = server.request("GET", API + "backup", headers=server.admin())
+        check(status == 200, backup[:200])
+        server.flags = server.flags[: len(FAST)]
+        for is_older_release in (True, False, False):
+            server.stop()
+            if is_older_release:  # only the record of its last startup has the configuration
+                os.remove(f"{server.data}/retention.json")
+            server.start()
+            check(retention(server)["retention_ms"] == 280 * DAY_MS, retention(server))
+            check(stored_days(server) == [0, 200], stored_days(server))
+            check("blob.retention" in pathlib.Path(server.data, "retention.json").read_text(), "another period")
+            shutil.rmtree(f"{server.data}/diagnostics")
+        check(call(server, "PUT", "storage", {"retention": "1y"})[0] == 200, "a stored value can be edited")
+        server.stop()
+        server.flags += ["--retention", "30d"]
+        server.start()
+        until("an explicit setting deletes the day", lambda: stored_days(server) == [0], 90)
+    with tempfile.TemporaryDirectory() as directory:
+        subprocess.run([BINARY, "restore", "-", "--data", f"{directory}/data"], input=backup, check=True)
+        with Server(data=f"{directory}/data") as restored:
+            check(retention(restored)["retention_ms"] == 280 * DAY_MS, "the backup lacks the retention")
+
+
+def test_a_misspelled_label_deletes_no_series():
+    with Server() as server:
+        samples = [(int(time.time() * 1000), 1.0)]
+        server.write([({"__name__": "orders", "env": env}, samples) for env in ("prod", "test")])
+        for selector, expected, left in (('orders{evn!="prod"}', 400, 2), ('orders{env!="prod"}', 204, 1)):
+            path = "/api/v1/admin/tsdb/delete_series?" + urllib.parse.urlencode({"match[]": selector})
+            check(server.request("POST", path, headers=server.admin())[0] == expected, selector)
+            check(len(server.query("orders")) == left, selector)
 
 
 def test_forwarding_keeps_the_saved_retention():

@@ -1,11 +1,14 @@
 """What happens to lines after they came in: deletion, retention and merging under load, and kill -9 in the middle of it."""
 import collections
 import itertools
+import json
+import os
+import subprocess
 import threading
 import time
 import urllib.parse
 
-from harness import Server, check
+from harness import BINARY, Server, check
 from logs_test import QUIET, SECOND_NS, ask, lines_of, push
 
 # Everything that takes minutes and hours otherwise.
@@ -92,10 +95,16 @@ def test_lines_are_there_once_after_kill_9_while_others_are_deleted_and_expire()
         check(len(load.taken["stays"]) > 20 and load.deleted, "nothing has happened")
 
 
-def test_a_rule_that_is_longer_than_the_retention_is_logged_at_startup():
-    with Server("--retention", "30d", "--set", 'logs.retention=[{app="audit", keep="90d"}]', env=QUIET) as server:
-        warning = "logs.retention, rule 1: keep exceeds server.retention"
-        check(any(warning in line for line in server.output), server.output)
+def test_a_rule_that_is_longer_than_the_retention_is_rejected():
+    rule = ("--set", 'logs.retention=[{app="audit", keep="60d"}]')
+    with Server(*rule, env=QUIET) as server:
+        body = json.dumps({"retention": "30d", "confirm": True})
+        status, text, _ = server.request("PUT", "/api/v1/belfry/storage", body, server.admin())
+        check(status == 400 and b"logs.retention, rule 1" in text, text)
+        server.stop()
+        command = [BINARY, "serve", "--data", server.data, "--listen", "127.0.0.1:0", "--retention", "30d", *rule]
+        done = subprocess.run(command, capture_output=True, text=True, env={**os.environ, **QUIET}, timeout=60)
+        check(done.returncode != 0 and "rule 1: keep = 60d exceeds the retention of 30d" in done.stderr, done.stderr)
 
 
 def test_a_deletion_with_a_line_filter_has_taken_effect_when_it_returns():

@@ -18,11 +18,6 @@
 namespace belfry::app {
 namespace {
 
-void add(std::vector<std::string>& all, const std::string& where, const std::vector<std::string>& more) {
-    for (const std::string& warning : more)
-        all.push_back(where + warning);
-}
-
 /// May a protocol without authentication listen at this address?
 Status check_socket(std::string_view key,
                     const std::string& text,
@@ -90,30 +85,7 @@ Status check_referenced_files(const config::Config& config, std::vector<std::str
     return errors.empty() ? Status() : Status(make_error(Code::invalid, "{}", errors));
 }
 
-/// Files expire at `server.retention`, so a rule with a longer `keep` does not preserve its data.
-template <typename Rule>
-void check_retention_rules(std::string_view key,
-                           const std::vector<Rule>& rules,
-                           int64_t retention_ms,
-                           std::vector<std::string>& warnings) {
-    for (size_t i = 0; i < rules.size(); ++i) {
-        if (rules[i].keep_ms > retention_ms)
-            warnings.push_back(
-                fmt::format("{}, rule {}: keep exceeds server.retention, so its data is deleted after {}", key, i + 1,
-                            format_duration_ms(retention_ms)));
-    }
-}
-
 }  // namespace
-
-std::vector<std::string> retention_warnings(const config::Config& config) {
-    std::vector<std::string> warnings;
-    check_retention_rules("metric.retention", config.metric_store.retention_rules, config.server.retention_ms,
-                          warnings);
-    check_retention_rules("trace.retention", config.trace_store.retention_rules, config.server.retention_ms, warnings);
-    check_retention_rules("logs.retention", config.log_store.retention_rules, config.server.retention_ms, warnings);
-    return warnings;
-}
 
 Status check_startable(const config::Config& config, std::vector<std::string>& warnings) {
     TRY(check_listeners(config, warnings));
@@ -124,7 +96,10 @@ Status check_startable(const config::Config& config, std::vector<std::string>& w
     TRY(configured_public_url(config));
     TRY(api::check_oidc_config(config.oidc, config.identity));
     TRY(with_keep_rules(config.metric_store));
-    add(warnings, "", retention_warnings(config));
+    if (Status rules = check_retention_rules(config, config.server.retention_ms); !rules.ok()) {
+        if (config.server.retention_ms != config::ServerConfig().retention_ms) return rules;
+        warnings.push_back("the server starts only if its saved retention is longer: " + rules.error().message);
+    }
     TRY(ingest::SpanRules::make(config.span_rules));
     TRY(notify::Networks::make(config.notify.allow_networks, config.notify.deny_networks));
     TRY(api::parse_external_labels(config.bulk.external_labels));

@@ -8,9 +8,6 @@
 
 namespace belfry::app {
 
-/// One warning for each retention rule whose `keep` exceeds `server.retention`.
-[[nodiscard]] std::vector<std::string> retention_warnings(const config::Config& config);
-
 /// Would a server start with this configuration and its files? Calls the functions that the start calls; their warnings
 /// go to `warnings`. What depends on the machine (a port that is in use, a full disk) is not checked.
 [[nodiscard]] Status check_startable(const config::Config& config, std::vector<std::string>& warnings);

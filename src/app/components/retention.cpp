@@ -1,5 +1,7 @@
 #include "app/components/retention.h"
 
+#include "app/keep_rules.h"
+#include "app/stored_retention.h"
 #include "base/byte_size.h"
 #include "base/json.h"
 #include "base/log.h"
@@ -48,8 +50,10 @@ Status RetentionComponent::open() {
                           "server.retention_bytes does not apply to shards; shards.cache_bytes limits their disk use");
     // As early as possible, because the replay may need the space. A cluster node's catalog can be stale until `start`.
     if (is_period_locked() ||
-        (shared_.cluster == nullptr && catalog_.readers().front().consumer.catch_up(CATALOG_WAIT_MS)))
+        (shared_.cluster == nullptr && catalog_.readers().front().consumer.catch_up(CATALOG_WAIT_MS))) {
+        TRY(check_retention_rules(shared_.config, current().keep_ms));
         apply();
+    }
     return {};
 }
 
@@ -75,6 +79,7 @@ void RetentionComponent::every_second() {
 
 bool RetentionComponent::is_period_locked() const {
     const auto row = std::ranges::find(shared_.server.config, "server.retention", &api::ConfigRow::key);
+    if (row != shared_.server.config.end() && row->source == STORED_RETENTION_SOURCE) return false;
     // Until all nodes have a new value, the cluster resets it. A reset to the default must not replace the saved one.
     return (row != shared_.server.config.end() && row->source != "cluster") ||
            shared_.config.server.retention_ms != config::ServerConfig().retention_ms;
@@ -114,7 +119,8 @@ void RetentionComponent::apply() {
     const auto& live = shared_.config.server.live_retention;
     if (!live) return;
     const Limits limits = current();
-    live->keep_ms = is_period_locked() ? 0 : limits.keep_ms;
+    // A cluster node learns the saved period too late to reject a longer rule.
+    live->keep_ms = is_period_locked() ? 0 : std::max(limits.keep_ms, longest_retention_rule(shared_.config).keep_ms);
     live->bytes_max = limits.bytes_max;
     live->is_pending = false;
 }
@@ -156,6 +162,7 @@ Result<RetentionComponent::Limits> RetentionComponent::parse_limits(const JsonVi
     TRY(check_disk_budget(out.bytes_max).context("disk budget"));
     if (out.keep_ms != before.keep_ms && is_period_locked())
         return make_error(Code::conflict, "the configuration sets the retention; change server.retention there");
+    if (out.keep_ms < before.keep_ms) TRY(check_retention_rules(shared_.config, out.keep_ms));
     if (out.bytes_max != before.bytes_max && is_budget_locked())
         return make_error(Code::conflict, "the configuration sets the disk budget; change {} there",
                           shared_.config.shards.is_enabled() ? "shards.cache_bytes" : "server.retention_bytes");
