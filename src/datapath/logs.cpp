@@ -23,7 +23,8 @@ Logs::Logs(const Environment& with, queue::Queue& queue, ingest::MetricSink coun
                       .section = "logs",
                       .title = "Logs",
                       .item = "line",
-                      .decoder = consumer::decoder_for<decode_logs>(with.leadership.alone())}),
+                      .decoder = consumer::decoder_for<decode_logs>(with.leadership.alone()),
+                      .has_exceptions = true}),
       count_sink_(std::move(counts)),
       tails_(std::make_unique<loki::Tails>(with.clock)) {}
 
@@ -63,13 +64,17 @@ Status Logs::apply(const queue::Record& record, const void* decoded) {
     INVARIANT(decoded != nullptr, "records of topic logs come decoded");
     const auto& logs = *static_cast<const codec::DecodedLogs*>(decoded);
     if (counts_) counts_->add(*logs.lines, record);
+    events::Collector* const collector = environment().event_collector;
+    const std::string& shard = environment().shard_name;
     if (!logs.deletion) {
         TRY(store_->apply(logs.lines, record.offset));
         tails_->put(logs.lines);
-        if (events::Collector* collector = environment().event_collector)
-            collector->add(environment().shard_name, {record.offset, record.time_ms}, *logs.lines);
+        hold_for_counting(record,
+                          collector != nullptr && collector->add(shard, {record.offset, record.time_ms}, *logs.lines));
         return {};
     }
+    if (collector != nullptr) collector->forget_log_examples(shard);
+    hold_for_counting(record, false);
     const model::LogScan scan{logs.deletion->from_ns, logs.deletion->to_ns, logs.deletion->streams, {}};
     return store_->erase(logs.lines->tenant, scan, record.offset, logs.deletion->filters);
 }

@@ -58,6 +58,8 @@ Status StoreComponent::open() {
     update_disk_pressure();
     if (freshness == Freshness::has_gap) TRY(base_->record_gap());
     TRY(mark_created(environment_.files, data, entry(), wal_, base_->covered_offset()));
+    if (description_.has_exceptions && environment_.event_collector != nullptr && environment_.shard_name.empty())
+        exception_hold_.begin_replay(wal_, entry().topic, base_->covered_offset());
     consumer_ =
         std::make_unique<consumer::TopicConsumer>(wal_, static_cast<uint32_t>(entry().topic), description_.decoder);
     consumer_->add_stage(*this);

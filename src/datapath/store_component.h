@@ -5,6 +5,7 @@
 #include "base/file.h"
 #include "config/config.h"
 #include "consumer/topic_consumer.h"
+#include "datapath/exception_hold.h"
 #include "datapath/layout.h"
 #include "datapath/scrub_schedule.h"
 #include "datapath/write_ahead_files.h"
@@ -12,6 +13,7 @@
 #include "raft/leadership.h"
 #include "store/shelf/store.h"
 
+#include <algorithm>
 #include <memory>
 #include <string>
 #include <string_view>
@@ -68,7 +70,9 @@ class StoreComponent : public consumer::Stage {
 
     [[nodiscard]] std::string_view name() const final { return description_.consumer; }
     [[nodiscard]] bool keeps_decoded() const override { return false; }
-    [[nodiscard]] uint64_t stored_offset() const override { return base_->covered_offset(); }
+    [[nodiscard]] uint64_t stored_offset() const override {
+        return std::min(base_->covered_offset(), exception_hold_.needed_offset());
+    }
     [[nodiscard]] bool reads_unsynced() const final { return true; }
     [[nodiscard]] Status flush() final { return base_->seal(); }
 
@@ -81,6 +85,7 @@ class StoreComponent : public consumer::Stage {
         std::string_view title;     // on the status page
         std::string_view item;      // "span"
         consumer::Decoder decoder = nullptr;
+        bool has_exceptions = false;  // `apply` calls `hold_for_counting`
     };
     /// The figures of the status page that are not in `store::StoreStatus`.
     struct Usage {
@@ -118,6 +123,10 @@ class StoreComponent : public consumer::Stage {
                       std::string_view effect,
                       const std::optional<CardinalityOffender>& offender) const;
     virtual void after_maintenance() {}
+    /// For each record. A shard recovers from its checkpoint instead of the WAL, so it holds nothing.
+    void hold_for_counting(const queue::Record& record, bool has_exceptions) {
+        exception_hold_.add(record, has_exceptions && environment_.shard_name.empty());
+    }
 
   private:
     static constexpr int64_t SETTLE_MS = 1'000;
@@ -132,6 +141,7 @@ class StoreComponent : public consumer::Stage {
     store::Store* base_ = nullptr;
     std::unique_ptr<consumer::TopicConsumer> consumer_;
     bool is_running_ = false;
+    ExceptionHold exception_hold_{environment_.clock};
     ScrubSchedule scrub_schedule_{environment_.clock, environment_.config.server.scrub_interval_ms};
 };
 

@@ -26,7 +26,8 @@ Traces::Traces(const Environment& with, queue::Queue& queue)
                       .section = "trace",
                       .title = "Traces",
                       .item = "span",
-                      .decoder = consumer::decoder_for<decode_spans>(with.leadership.alone())}) {}
+                      .decoder = consumer::decoder_for<decode_spans>(with.leadership.alone()),
+                      .has_exceptions = true}) {}
 
 Status Traces::open_writer() {
     const Environment& with = environment();
@@ -50,10 +51,15 @@ Result<store::Store*> Traces::open_store(const std::string& directory) {
 Status Traces::apply(const queue::Record& record, const void* decoded) {
     INVARIANT(decoded != nullptr, "records of topic spans come decoded");
     const auto& spans = *static_cast<const codec::DecodedSpans*>(decoded);
-    if (spans.deletion) return store_->erase(spans.tenant, spans.deletion->key, spans.deletion->value, record.offset);
+    if (spans.deletion) {
+        hold_for_counting(record, false);
+        return store_->erase(spans.tenant, spans.deletion->key, spans.deletion->value, record.offset);
+    }
     TRY(store_->apply(spans.tenant, spans.batch, record.offset));
-    if (events::Collector* collector = environment().event_collector)
-        collector->add(environment().shard_name, {record.offset, record.time_ms}, spans.tenant, spans.batch);
+    events::Collector* const collector = environment().event_collector;
+    hold_for_counting(record,
+                      collector != nullptr && collector->add(environment().shard_name, {record.offset, record.time_ms},
+                                                             spans.tenant, spans.batch));
     return {};
 }
 

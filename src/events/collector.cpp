@@ -25,7 +25,7 @@ uint64_t estimate_bytes(const Observations& observations) {
 }  // namespace
 
 template <typename Extract>
-void Collector::extract(const char* topic, const std::string& shard, SourcePosition position, const Extract& run) {
+bool Collector::extract(const char* topic, const std::string& shard, SourcePosition position, const Extract& run) {
     if (!shard.empty()) position.time_ms = 0;  // a shard's replay reproduces only the offsets
     Observations out{.source = topic + shard, .position = position};
     std::unique_lock lookup(mutex_);
@@ -34,20 +34,30 @@ void Collector::extract(const char* topic, const std::string& shard, SourcePosit
     std::unique_lock extraction(source.mutex);
     out.reports = run(source.extractor);
     extraction.unlock();
+    const bool has_reports = !out.reports.empty();
     append(std::move(out));
+    return has_reports;
 }
 
-void Collector::add(const std::string& shard,
+bool Collector::add(const std::string& shard,
                     SourcePosition position,
                     std::string_view tenant,
                     const model::SpanBatch& spans) {
-    extract("spans", shard, position,
-            [&](Extractor& extractor) { return extractor.add(tenant, spans, clock_.now_ms()); });
+    return extract("spans", shard, position,
+                   [&](Extractor& extractor) { return extractor.add(tenant, spans, clock_.now_ms()); });
 }
 
-void Collector::add(const std::string& shard, SourcePosition position, const model::LogLines& lines) {
-    if (lines.tenant == model::INTERNAL_TENANT) return;
-    extract("logs", shard, position, [&](Extractor& extractor) { return extractor.add(lines, clock_.now_ms()); });
+bool Collector::add(const std::string& shard, SourcePosition position, const model::LogLines& lines) {
+    if (lines.tenant == model::INTERNAL_TENANT) return false;
+    return extract("logs", shard, position,
+                   [&](Extractor& extractor) { return extractor.add(lines, clock_.now_ms()); });
+}
+
+void Collector::forget_log_examples(const std::string& shard) {
+    extract("logs", shard, {}, [](Extractor& extractor) {
+        extractor.forget_examples();
+        return std::vector<Report>();
+    });
 }
 
 void Collector::append(Observations observations) {

@@ -17,9 +17,10 @@ class Collector {
   public:
     explicit Collector(const Clock& clock) : clock_(clock) {}
 
-    /// `shard` is empty for the node's own stores.
-    void add(const std::string& shard, SourcePosition position, std::string_view tenant, const model::SpanBatch& spans);
-    void add(const std::string& shard, SourcePosition position, const model::LogLines& lines);
+    /// `shard` is empty for the node's own stores. True if the record has an exception.
+    bool add(const std::string& shard, SourcePosition position, std::string_view tenant, const model::SpanBatch& spans);
+    bool add(const std::string& shard, SourcePosition position, const model::LogLines& lines);
+    void forget_log_examples(const std::string& shard);
     void append(Observations observations);
     /// Makes the activity so far readable, and expires old observations. Call it about once a second.
     void tick();
@@ -46,7 +47,7 @@ class Collector {
         int64_t added_ms = 0;  // monotonic
     };
     template <typename Extract>
-    void extract(const char* topic, const std::string& shard, SourcePosition position, const Extract& run);
+    bool extract(const char* topic, const std::string& shard, SourcePosition position, const Extract& run);
 
     const Clock& clock_;        // outlives this
     mutable std::mutex mutex_;  // guards what follows

@@ -15,11 +15,17 @@ constexpr int64_t GROUP_HOUR_MS = 3'600'000;
 constexpr int64_t GROUP_RETENTION_MS = GROUP_HOUR_MS * 24 * 90;
 constexpr int64_t GROUP_RETENTION_AT_LIMIT_MS = GROUP_HOUR_MS * 24;
 constexpr size_t GROUP_VERSIONS_MAX = 20;
+constexpr int64_t IN_FLIGHT_MS = 60'000;  // from a line to its group, through a shard's owner and the counter's hold
+
+bool has_example_text(const Exception& example) {
+    return !example.message.empty() || !example.stacktrace.empty();
+}
 
 catalog::Document document_of_group(const ErrorGroup& group) {
     JsonWriter json;
     write_group_fields(json.begin_object(), group);
     json.field("stacktrace", group.example.stacktrace).field("alert_ms", group.alert_ms);
+    json.field("example_ms", group.example_ms);
     return {.kind = ErrorGroup::KIND, .id = group.id, .tenant = group.tenant, .json = json.end_object().take()};
 }
 
@@ -31,6 +37,7 @@ Result<ErrorGroup> group_of_document(const catalog::Document& document) {
                    .service = read_entity_ref(json.get("entity")),
                    .example = {json.string_or("type", ""), json.string_or("message", ""),
                                json.string_or("stacktrace", ""), json.string_or("location", "")},
+                   .example_ms = json.int_or("example_ms", 0),
                    .first_seen_ms = json.int_or("first_seen_ms", 0),
                    .last_seen_ms = json.int_or("last_seen_ms", 0),
                    .status = status,
@@ -142,20 +149,25 @@ std::string ErrorGroups::add(const Report& occurrence, int64_t new_from_ms, std:
                                                                       origin.version) == group.versions.end();
     if (has_new_version) group.versions.push_back(origin.version);
     if (group.versions.size() > GROUP_VERSIONS_MAX) group.versions.erase(group.versions.begin() + 1);
-    if (is_new || returns || has_new_version || time_ms < group.first_seen_ms ||
-        time_ms / GROUP_HOUR_MS > group.last_seen_ms / GROUP_HOUR_MS) {
-        group.example = *occurrence.exception;
-        unsaved_.insert(id);
-    }
+    const bool has_changed = is_new || returns || has_new_version || time_ms < group.first_seen_ms ||
+                             time_ms / GROUP_HOUR_MS > group.last_seen_ms / GROUP_HOUR_MS;
     group.first_seen_ms = std::min(group.first_seen_ms, time_ms);
     group.last_seen_ms = std::max(group.last_seen_ms, time_ms);
+    const int64_t now_ms = parts_.clock.now_ms();
+    if (has_changed || (!has_example_text(group.example) && has_example_text(*occurrence.exception))) {
+        const Exception& example = *occurrence.exception;
+        const bool is_withheld = may_quote_deleted_line(group, now_ms);
+        group.example = is_withheld ? Exception{.type = example.type, .location = example.location} : example;
+        group.example_ms = now_ms;
+        if (has_changed || !is_withheld) unsaved_.insert(id);
+    }
     if (returns) {
         group.status = ErrorStatus::unresolved;
         group.returned_ms = time_ms;
     }
     if (returns || (is_new && time_ms >= new_from_ms)) {
         out.push_back(group_event(group, returns ? EventKind::regression : EventKind::exception, occurrence));
-        if (const int64_t now_ms = parts_.clock.now_ms(); time_ms > now_ms - GROUP_HOUR_MS) group.alert_ms = now_ms;
+        if (time_ms > now_ms - GROUP_HOUR_MS) group.alert_ms = now_ms;
     }
     return id;
 }
@@ -196,6 +208,56 @@ void ErrorGroups::remove_if(const std::function<bool(const ErrorGroup&)>& is_rem
         if (--used.by_service[group.service] == 0) used.by_service.erase(group.service);
         unsaved_.insert(id);
     }
+}
+
+// Reports share their example, so it can be the text of any line of the service in the group's lifetime.
+bool ErrorGroups::may_quote_deleted_line(const ErrorGroup& group, int64_t example_ms) const {
+    return std::ranges::any_of(deletions_, [&](const Deletion& deletion) {
+        const catalog::LogDeletionRecord& record = deletion.record;
+        return example_ms < deletion.time_ms + IN_FLIGHT_MS && deletion.tenant == group.tenant &&
+               record.to_ns / 1'000'000 >= group.first_seen_ms &&
+               record.from_ns / 1'000'000 <= group.last_seen_ms + GROUP_HOUR_MS &&
+               (!record.services || record.services->contains(group.service.name));
+    });
+}
+
+void ErrorGroups::clear_examples(const std::function<bool(const ErrorGroup&)>& is_cleared) {
+    const std::lock_guard lock(mutex_);
+    for (auto& [id, group] : groups_) {
+        if (!has_example_text(group.example) || !is_cleared(group)) continue;
+        const std::string title = exception_title(group.example);
+        group.example.message.clear();
+        group.example.stacktrace.clear();
+        if (title != exception_title(group.example)) cleared_titles_.emplace(group.tenant, id);
+        unsaved_.insert(id);
+    }
+}
+
+bool ErrorGroups::has_new_deletions() const {
+    const auto documents = parts_.changes.catalog().snapshot()->documents(catalog::LogDeletionRecord::KIND);
+    const std::lock_guard lock(mutex_);
+    return !documents->empty() && documents != deletion_documents_;
+}
+
+void ErrorGroups::apply_deletions() {
+    if (!has_new_deletions()) return;
+    const auto documents = parts_.changes.catalog().snapshot()->documents(catalog::LogDeletionRecord::KIND);
+    std::vector<Deletion> deletions;
+    for (const auto& [id, document] : *documents)
+        if (Result<catalog::LogDeletionRecord> record = catalog::LogDeletionRecord::from_document(*document);
+            record.ok())
+            deletions.push_back({document->tenant, document->created_ms, *std::move(record)});
+    {
+        const std::lock_guard lock(mutex_);
+        deletion_documents_ = documents;
+        deletions_ = std::move(deletions);
+    }
+    clear_examples([this](const ErrorGroup& group) { return may_quote_deleted_line(group, group.example_ms); });
+}
+
+std::set<std::pair<std::string, std::string>> ErrorGroups::take_cleared_titles() {
+    const std::lock_guard lock(mutex_);
+    return std::exchange(cleared_titles_, {});
 }
 
 void ErrorGroups::expire() {

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "catalog/log_deletion.h"
 #include "events/parts.h"
 
 #include <cstdint>
@@ -25,6 +26,7 @@ struct ErrorGroup {
     std::string tenant;
     model::EntityRef service;
     Exception example;
+    int64_t example_ms = 0;             // when it was chosen
     std::vector<std::string> versions;  // the first one, then the latest
     int64_t first_seen_ms = 0;
     int64_t last_seen_ms = 0;  // saved once an hour
@@ -51,6 +53,13 @@ class ErrorGroups {
     [[nodiscard]] bool has_unsaved() const;
     /// Removes the groups that no longer occur, sooner at a limit.
     void expire();
+    /// Clears the message and stack trace of the groups that `is_cleared` selects. The next occurrence supplies new ones.
+    void clear_examples(const std::function<bool(const ErrorGroup&)>& is_cleared);
+    /// Clears the examples that new log deletions may have covered.
+    void apply_deletions();
+    [[nodiscard]] bool has_new_deletions() const;
+    /// The tenant and ID of each group whose cleared message is also in the titles of its events.
+    [[nodiscard]] std::set<std::pair<std::string, std::string>> take_cleared_titles();
     void remove_if(const std::function<bool(const ErrorGroup&)>& is_removed);
 
     [[nodiscard]] Result<ErrorGroup> find(std::string_view tenant, const std::string& id) const;
@@ -73,7 +82,14 @@ class ErrorGroups {
         uint64_t groups = 0;
         std::map<model::EntityRef, uint64_t> by_service;
     };
+    struct Deletion {
+        std::string tenant;
+        int64_t time_ms = 0;
+        catalog::LogDeletionRecord record;
+    };
     // Under mutex_.
+    /// Whether an example that is chosen at `example_ms` can have the text of a deleted line.
+    [[nodiscard]] bool may_quote_deleted_line(const ErrorGroup& group, int64_t example_ms) const;
     [[nodiscard]] bool is_full(const std::string& tenant, const model::EntityRef& service) const;
     ErrorGroup& insert(ErrorGroup group);
 
@@ -83,6 +99,9 @@ class ErrorGroups {
     std::map<std::string, ErrorGroup> groups_;
     std::map<std::string, TenantUsage> usage_;
     std::set<std::string> unsaved_;
+    std::shared_ptr<const void> deletion_documents_;  // that `deletions_` was read from
+    std::vector<Deletion> deletions_;
+    std::set<std::pair<std::string, std::string>> cleared_titles_;
 };
 
 /// The unqualified type, or the message if the type is generic, such as Go's wrapError.

@@ -172,6 +172,11 @@ std::vector<Activity> Extractor::take_activity() {
     return std::exchange(activity_, {});
 }
 
+void Extractor::forget_examples() {
+    parsed_.clear();
+    examples_.clear();
+}
+
 std::vector<Report> Extractor::add(std::string_view tenant, const model::SpanBatch& batch, int64_t now_ms) {
     std::vector<Report> out;
     for (size_t i = 0; i < batch.spans.size();) {
@@ -271,10 +276,7 @@ bool Extractor::describe(const ExceptionText& text, Report& report) {
     const uint64_t service =
         hash64(entity.environment, hash64(entity.name_space, hash64(entity.name, hash64(report.origin->tenant))));
     report.text_hash = hash64(text.stack, hash64(text.message, hash64(text.type, service)));
-    if (parsed_.size() >= CACHED_EXCEPTIONS_MAX) {
-        parsed_.clear();
-        examples_.clear();
-    }
+    if (parsed_.size() >= CACHED_EXCEPTIONS_MAX) forget_examples();
     const auto [entry, is_new] = parsed_.try_emplace(report.text_hash);
     if (is_new) entry->second = parse(text, service);
     report.exception = entry->second.exception;

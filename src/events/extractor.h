@@ -21,6 +21,8 @@ class Extractor {
     [[nodiscard]] std::vector<Report> add(const model::LogLines& lines, int64_t now_ms);
     /// Since the previous call.
     [[nodiscard]] std::vector<Activity> take_activity();
+    /// After a deletion, whose text later reports must not get as their example.
+    void forget_examples();
 
   private:
     struct Sender {

@@ -71,7 +71,7 @@ void RecentChanges::add(const Event& event) {
     }
 }
 
-void RecentChanges::remove_if(bool (*is_removed)(const Event&)) {
+void RecentChanges::remove_if(const std::function<bool(const Event&)>& is_removed) {
     const std::lock_guard lock(mutex_);
     for (auto& [key, list] : events_)
         count_ -= std::erase_if(list, is_removed);

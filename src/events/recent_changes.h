@@ -31,7 +31,7 @@ class RecentChanges {
     /// Ignores an event that it already has.
     void add(const Event& event);
     void expire(int64_t now_ms);
-    void remove_if(bool (*is_removed)(const Event&));
+    void remove_if(const std::function<bool(const Event&)>& is_removed);
 
   private:
     mutable std::mutex mutex_;  // guards what follows

@@ -51,7 +51,8 @@ Status Tracker::load() {
     // Corrupt data has its own health check, and must not stop the detection.
     if (!scanned.ok() && may_pass(scanned.error().code)) return scanned;
     Result<CountCheckpoint> checkpoint = CountCheckpoint();
-    if (groups_.usage().of_tenant > 0) checkpoint = read_count_checkpoint(parts_.logs, context);
+    if (groups_.usage().of_tenant > 0 || (collector_ != nullptr && collector_->has_unread(cursor_)))
+        checkpoint = read_count_checkpoint(parts_.logs, context);
     if (!checkpoint.ok() && may_pass(checkpoint.error().code)) return checkpoint.error();
     counter_.emplace(parts_, groups_, checkpoint.ok() ? *checkpoint : CountCheckpoint());
     return {};
@@ -60,13 +61,14 @@ Status Tracker::load() {
 bool Tracker::has_work() const {
     if (!counter_ || counter_->has_work() || !unstored_.empty() || !unsaved_services_.empty() || groups_.has_unsaved())
         return true;
-    if (collector_ != nullptr && collector_->has_unread(cursor_)) return true;
+    if (groups_.has_new_deletions() || (collector_ != nullptr && collector_->has_unread(cursor_))) return true;
     const std::lock_guard lock(mutex_);
     return !submitted_.empty();
 }
 
 Status Tracker::step(bool is_final) {
     if (!counter_ && is_final && (collector_ == nullptr || !collector_->has_unread(cursor_))) return {};
+    groups_.apply_deletions();
     if (!counter_) TRY(load());
     std::vector<Event> detected;
     std::vector<Activity> activity;

@@ -1,4 +1,5 @@
 """Events and error tracking: each change and each exception is stored once."""
+import glob
 import itertools
 import json
 import os
@@ -169,6 +170,43 @@ def test_a_bad_deployment_is_stored_once_across_restarts():
         )
         check(server.request("DELETE", f"{API}errors/{tax['id']}", headers=server.admin())[0] == 204, "a deletion")
         check(counts(server) == {"price (shop)": 3}, "the deleted group is gone")
+
+
+def test_a_log_deletion_clears_the_examples_of_its_services():
+    def throw(service, customer):
+        line = f"Error: no account for {customer}\n    at charge (/srv/{service}/pay.js:7:1)"
+        check(push(server, {"service_name": service}, [[str(time.time_ns()), line]])[0] == 204, "push")
+
+    def shown():
+        details = [read(server, "errors/" + group["id"]) for group in read(server, "errors")["groups"]]
+        return sorted(
+            name for name in ("Mustermann", "Normal", "Late") if name in str([details, read(server, "events")])
+        )
+
+    with Server(env=QUIET) as server:
+        throw("shop", "Mustermann")
+        throw("billing", "Normal")
+        expect(shown, ["Mustermann", "Normal"])
+        throw("shop", "Late")  # not yet counted
+        query = urllib.parse.urlencode({"query": '{service_name="shop"} |= "no account"', "start": 1})
+        check(server.request("POST", "/loki/api/v1/delete?" + query, headers=server.admin())[0] == 204, "delete")
+        expect(lambda: sum(group["count"] for group in read(server, "errors")["groups"]), 3)
+        expect(shown, ["Normal"])
+        server.stop()
+        server.start()
+        check(shown() == ["Normal"], shown())
+
+
+def test_a_crash_just_after_a_flush_loses_no_count():
+    flushes = [word for store in ("trace", "logs") for word in ("--set", f"{store}.seal_interval=1s")]
+    with Server(*flushes, env=QUIET) as server:
+        for _ in range(20):
+            fail(server, "1.5")()
+        wait("the flush", lambda: all(glob.glob(f"{server.data}/{store}/*.mdb") for store in ("traces", "logs")))
+        time.sleep(1)  # for the manifest
+        server.kill()
+        server.start()
+        expect(lambda: counts(server), {"price (shop)": 20})
 
 
 def test_shared_frames_do_not_merge_different_errors():

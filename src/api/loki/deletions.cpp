@@ -1,17 +1,21 @@
 #include "api/loki/deletions.h"
 
+#include "api/deletion_selector.h"
 #include "api/loki/log_params.h"
 #include "api/trace_api.h"
 #include "base/json.h"
 #include "catalog/alarm_log.h"
+#include "catalog/log_deletion.h"
 #include "http/route_table.h"
+#include "model/entity.h"
+#include "model/span_parts.h"
 #include "query/logql/parser.h"
 #include "query/logql/print.h"
 
 namespace belfry::api {
 namespace {
 
-constexpr std::string_view KIND = "log_deletion";
+constexpr std::string_view KIND = catalog::LogDeletionRecord::KIND;
 /// Listed instead of the line filters, which often quote the secret that was deleted.
 constexpr const char* HIDDEN_FILTERS = R"( |= "[redacted]")";
 constexpr size_t KEPT_MAX = 1'000;  // of all tenants
@@ -48,9 +52,6 @@ Result<codec::LogDeletion> read_deletion(const LogDeletionParts& parts,
                                          const http::Request& request) {
     const logql::LineQuery* lines = query.lines();
     if (lines == nullptr) return unsupported_query();
-    if (lines->streams.empty())
-        return make_error(Code::invalid,
-                          "the selector needs at least one label; an empty selector would delete all logs");
     const std::string start = request.param("start").value_or("");
     if (start.empty()) return make_error(Code::invalid, "start time not set");
     const std::string end = request.param("end").value_or("");
@@ -75,22 +76,39 @@ void forget_oldest(const LogDeletionParts& parts, std::string_view by) {
     (void)parts.changes.remove_document(KIND, oldest->id, oldest->tenant, by);  // the next one tries again
 }
 
+/// None if there are too many for a document.
+std::optional<std::set<std::string>> services_of(const std::vector<model::Labels>& streams) {
+    constexpr size_t SERVICES_MAX = 100;
+    std::set<std::string> out;
+    for (const model::Labels& labels : streams) {
+        const std::string_view name = model::identify(model::LabelsView(labels.bytes())).service();
+        out.emplace(name.empty() ? model::UNKNOWN_SERVICE : name);
+        if (out.size() > SERVICES_MAX) return std::nullopt;
+    }
+    return out;
+}
+
 Result<http::Response> erase(const LogDeletionParts& parts, const http::Request& request) {
     const logql::Query query = TRY(logql::parse(request.param("query").value_or("")));
     const codec::LogDeletion deletion = TRY(read_deletion(parts, query, request));
     const std::string& tenant = request.identity.tenant;
+    const auto streams = [&](const model::Matchers& matchers) {
+        return parts.streams(tenant, {deletion.from_ns, deletion.to_ns, matchers, {}});
+    };
+    TRY(check_deletion_selector(deletion.streams, [&](const model::Matchers& matchers) -> Result<bool> {
+        return !TRY(streams(matchers)).empty();
+    }));
+    // A corrupt file or a query limit must not prevent the deletion.
+    const Result<std::vector<model::Labels>> selected = streams(deletion.streams);
     TRY(parts.erase(tenant, deletion));
-    JsonWriter json;
-    json.begin_object()
-        .field("query", logql::print(deletion.streams) + (deletion.filters.empty() ? "" : HIDDEN_FILTERS))
-        .field("from_ns", deletion.from_ns)
-        .field("to_ns", deletion.to_ns - 1)
-        .end_object();
+    const catalog::LogDeletionRecord record{
+        logql::print(deletion.streams) + (deletion.filters.empty() ? "" : HIDDEN_FILTERS), deletion.from_ns,
+        deletion.to_ns - 1, selected.ok() ? services_of(*selected) : std::nullopt};
     catalog::Document document;
     document.kind = KIND;
     document.id = catalog::random_uuid();
     document.tenant = tenant;
-    document.json = json.take();
+    document.json = record.to_json();
     TRY(parts.changes.save_document(std::move(document), request.identity.user));
     forget_oldest(parts, request.identity.user);
     return http::empty_response();
@@ -106,12 +124,12 @@ Result<http::Response> list(const LogDeletionParts& parts, const http::Request& 
     JsonWriter json;
     json.begin_array();
     for (const catalog::Document* document : all) {
-        const JsonView facts = TRY(JsonView::parse(document->json));
+        const catalog::LogDeletionRecord record = TRY(catalog::LogDeletionRecord::from_document(*document));
         json.begin_object()
             .field("request_id", document->id)
-            .field("start_time", seconds(facts.int_or("from_ns", 0)))
-            .field("end_time", seconds(facts.int_or("to_ns", 0)))
-            .field("query", facts.string_or("query", ""))
+            .field("start_time", seconds(record.from_ns))
+            .field("end_time", seconds(record.to_ns))
+            .field("query", record.query)
             .field("status", "processed")
             .field("created_at", static_cast<double>(document->created_ms) / 1e3)
             .end_object();

@@ -16,6 +16,7 @@ struct LogDeletionParts {
     const Clock& clock;
     const catalog::Catalog& catalog;
     catalog::Changes& changes;
+    std::function<Result<std::vector<model::Labels>>(std::string_view tenant, const model::LogScan& scan)> streams;
     /// Returns when no query sees the lines any more.
     std::function<Status(std::string_view tenant, const codec::LogDeletion& deletion)> erase;
 };

@@ -1,5 +1,6 @@
 #include "api/prometheus/admin.h"
 
+#include "api/deletion_selector.h"
 #include "api/prometheus/api_style.h"
 #include "api/prometheus/params.h"
 #include "base/json.h"
@@ -14,6 +15,11 @@ Answer delete_series(StoreControl& control, const http::Request& request) {
     if (selectors.empty()) return make_error(Code::invalid, "no match[] parameter provided");
     const model::TimeRange range = TRY(range_params(request));
     if (range.from_ms >= range.to_ms) return make_error(Code::invalid, "end timestamp must not be before start time");
+    const auto has_series = [&](const model::Matchers& matchers) {
+        return control.has_series(request.identity.tenant, matchers, range);
+    };
+    for (const model::Matchers& matchers : selectors)
+        TRY(check_deletion_selector(matchers, has_series));
     for (const model::Matchers& matchers : selectors)
         TRY(control.erase(request.identity.tenant, matchers, range));
     return http::empty_response();

@@ -22,6 +22,9 @@ struct SnapshotEntry {
 class StoreControl {
   public:
     virtual ~StoreControl() = default;
+    [[nodiscard]] virtual Result<bool> has_series(std::string_view tenant,
+                                                  const model::Matchers& matchers,
+                                                  model::TimeRange range) = 0;
     /// Erases samples of the series that all matchers accept; returns when they are no longer seen.
     [[nodiscard]] virtual Status erase(std::string_view tenant,
                                        const model::Matchers& matchers,

@@ -13,9 +13,18 @@ class StoreKeeper final : public api::StoreControl {
   public:
     using Erase =
         std::function<Status(std::string_view tenant, const model::Matchers& matchers, model::TimeRange range)>;
-    StoreKeeper(store::MetricStore& metrics, Snapshots& snapshots, Erase erase, uint32_t tombstones_max)
-        : metrics_(metrics), snapshots_(snapshots), erase_(std::move(erase)), tombstones_max_(tombstones_max) {}
+    using Probe =
+        std::function<Result<bool>(std::string_view tenant, const model::Matchers& matchers, model::TimeRange range)>;
+    StoreKeeper(store::MetricStore& metrics, Snapshots& snapshots, Probe probe, Erase erase, uint32_t tombstones_max)
+        : metrics_(metrics),
+          snapshots_(snapshots),
+          probe_(std::move(probe)),
+          erase_(std::move(erase)),
+          tombstones_max_(tombstones_max) {}
 
+    Result<bool> has_series(std::string_view tenant, const model::Matchers& matchers, model::TimeRange range) override {
+        return probe_(tenant, matchers, range);
+    }
     Status erase(std::string_view tenant, const model::Matchers& matchers, model::TimeRange range) override;
     Status clean_tombstones() override;
     Result<std::string> make_snapshot(bool with_head) override { return snapshots_.make(with_head); }
@@ -26,6 +35,7 @@ class StoreKeeper final : public api::StoreControl {
   private:
     store::MetricStore& metrics_;
     Snapshots& snapshots_;
+    const Probe probe_;
     const Erase erase_;
     const uint32_t tombstones_max_;
 };

@@ -139,7 +139,7 @@ Result<FrontDoorComponent*> open_all(ComponentList& all,
     };
     TRY(all.open_at_leader<AlarmPagesComponent>(shared, alarm_engines()));
     TRY(all.open_at_leader<IncidentComponent>(shared, alarm_engines(), event_log, insights.analyzer()));
-    auto& backups = *TRY(all.open<BackupComponent>(shared, all, metrics));
+    auto& backups = *TRY(all.open<BackupComponent>(shared, all, metrics, queries.source()));
     TRY(all.open<ShardBackupComponent>(shared, shards, backups.snapshots()));
     auto& identity = *TRY(all.open<IdentityComponent>(shared, catalog));
     auto& nodes = *TRY(

@@ -23,6 +23,10 @@ Status BackupComponent::open() {
                          }});
     keeper_ = std::make_unique<StoreKeeper>(
         metrics_.store(), *snapshots_,
+        [this](std::string_view tenant, const model::Matchers& matchers, model::TimeRange range) -> Result<bool> {
+            query::Context context(tenant, shared_.config.query, shared_.clock);
+            return !TRY(series_.label_names(context, {range, {matchers}, 1})).empty();
+        },
         [this](std::string_view tenant, const model::Matchers& matchers, model::TimeRange range) {
             return metrics_.erase(tenant, matchers, range);
         },

@@ -7,14 +7,18 @@
 #include "datapath/metrics.h"
 
 #include <memory>
+#include "query/metric_source.h"
 
 namespace belfry::app {
 
 /// Snapshots and backups of all components, and what else administrators do to stores.
 class BackupComponent final : public Component {
   public:
-    BackupComponent(Shared& shared, const ComponentList& all, datapath::Metrics& metrics)
-        : shared_(shared), all_(all), metrics_(metrics) {}
+    BackupComponent(Shared& shared,
+                    const ComponentList& all,
+                    datapath::Metrics& metrics,
+                    const query::MetricSource& series)
+        : shared_(shared), all_(all), metrics_(metrics), series_(series) {}
 
     [[nodiscard]] Snapshots& snapshots() { return *snapshots_; }
 
@@ -27,6 +31,7 @@ class BackupComponent final : public Component {
     Shared& shared_;
     const ComponentList& all_;
     datapath::Metrics& metrics_;
+    const query::MetricSource& series_;
     std::unique_ptr<Snapshots> snapshots_;
     std::unique_ptr<StoreKeeper> keeper_;
 };

@@ -12,6 +12,7 @@
 #include "events/stats.h"
 #include "model/internal_tenant.h"
 
+#include <fmt/format.h>
 #include <algorithm>
 #include <utility>
 
@@ -204,12 +205,51 @@ void EventComponent::every_second() {
 }
 
 void EventComponent::track(bool is_housekeeping) {
-    if (is_housekeeping) tracker_->expire();
+    if (is_housekeeping) {
+        tracker_->expire();
+        expire_examples();
+    }
     std::string error;
-    for (const Status& done : {tracker_->step(), write_gauges(), remove_demo()})
+    for (const Status& done : {tracker_->step(), write_gauges(), remove_demo(), erase_cleared_titles()})
         if (!done.ok()) error = done.error().message;
     const std::lock_guard lock(mutex_);
     if (std::exchange(store_error_, error).empty()) failing_since_ms_ = shared_.clock.monotonic_ms();
+}
+
+// An example does not know its stream or root service, so every rule of its tenant applies.
+void EventComponent::expire_examples() {
+    const config::Config& config = shared_.config;
+    const int64_t now_ms = shared_.clock.settled_ms();
+    tracker_->groups().clear_examples([&](const events::ErrorGroup& group) {
+        const auto has_expired = [&](const auto& rule) {
+            return (rule.tenant.empty() || rule.tenant == group.tenant) && now_ms - group.last_seen_ms > rule.keep_ms;
+        };
+        return now_ms - group.last_seen_ms > expiry_age_ms(config.log_store) ||
+               std::ranges::any_of(config.log_store.retention_rules, has_expired) ||
+               std::ranges::any_of(config.trace_store.retention_rules, has_expired);
+    });
+}
+
+Status EventComponent::erase_cleared_titles() {
+    constexpr size_t GROUPS_PER_DELETION = 200;  // bounds the regular expression
+    cleared_titles_.merge(tracker_->groups().take_cleared_titles());
+    while (!cleared_titles_.empty()) {
+        const std::string tenant = cleared_titles_.begin()->first;
+        std::set<std::string> groups;
+        auto end = cleared_titles_.begin();
+        for (; end != cleared_titles_.end() && end->first == tenant && groups.size() < GROUPS_PER_DELETION; ++end)
+            groups.insert(end->second);
+        parts_.recent.remove_if([&](const events::Event& event) { return groups.contains(event.group); });
+        const model::LogScan scan = TRY(events::internal_scan("event", {.tenant = tenant, .range = model::ALL_TIMES}));
+        std::string regex = fmt::format(R"re("group":"(?:{})")re", fmt::join(groups, "|"));
+        model::Pattern pattern = TRY(model::Pattern::make(regex));
+        TRY(uses_.data.logs().erase(model::INTERNAL_TENANT, {scan.streams,
+                                                             0,
+                                                             shared_.clock.now_ns() + ns_of_ms(EVENTS_HOUR_MS),
+                                                             {{false, std::move(regex), std::move(pattern)}}}));
+        cleared_titles_.erase(cleared_titles_.begin(), end);
+    }
+    return {};
 }
 
 Status EventComponent::write_gauges() {

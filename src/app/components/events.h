@@ -14,6 +14,7 @@
 #include <memory>
 #include <mutex>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -64,6 +65,8 @@ class EventComponent final : public Component {
     void track(bool is_housekeeping);
     [[nodiscard]] Status write_gauges();
     [[nodiscard]] Status remove_demo();
+    void expire_examples();
+    [[nodiscard]] Status erase_cleared_titles();
     [[nodiscard]] Status check_metrics();
     [[nodiscard]] Status backfill();
     [[nodiscard]] Status backfill_tenant(const std::string& tenant, model::TimeRange range);
@@ -83,6 +86,7 @@ class EventComponent final : public Component {
     // Each group belongs to its task while that runs. Deadlines are monotonic.
     GaugeWriter gauges_;
     fleet::Gauges alerting_;
+    std::set<std::pair<std::string, std::string>> cleared_titles_;  // see `ErrorGroups::take_cleared_titles`
     int64_t next_gauges_ms_ = 0;
     int64_t next_housekeeping_ms_ = 0;
     int64_t demo_removal_ms_ = INT64_MAX;

@@ -84,6 +84,10 @@ void QueryComponent::add_routes(http::Router& router) {
     api::add_loki_routes(router, {logs_.source(), shared_.clock, *workers_, shared_.config.query, &logs_.tails()});
     api::add_log_deletion_routes(
         router, {shared_.clock, catalog_.catalog(), catalog_.changes(),
+                 [this](std::string_view tenant, const model::LogScan& scan) {
+                     query::Context context(tenant, shared_.config.query, shared_.clock);
+                     return logs_.source().streams(context, scan);
+                 },
                  [this](std::string_view tenant, const auto& deletion) { return logs_.erase(tenant, deletion); }});
     api::add_cardinality_routes(router, shared_.clock,
                                 [this](std::string_view tenant, size_t limit) -> Result<model::CardinalityReport> {

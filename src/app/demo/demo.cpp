@@ -25,9 +25,10 @@ std::string setting_json(int64_t since_ms, bool filled) {
 /// Users' data can have the label demo="true" too, so only the reserved environment identifies the demo's.
 Result<model::Matchers> of_demo(const char* environment_label) {
     using model::Matcher;
-    return model::Matchers{
-        TRY(Matcher::make(Matcher::Op::equal, "demo", "true")),
-        TRY(Matcher::make(Matcher::Op::equal, environment_label, std::string(model::DEMO_ENVIRONMENT)))};
+    model::Matchers out;
+    out.push_back(TRY(Matcher::make(Matcher::Op::equal, "demo", "true")));
+    out.push_back(TRY(Matcher::make(Matcher::Op::equal, environment_label, std::string(model::DEMO_ENVIRONMENT))));
+    return out;
 }
 
 /// The first step at or after `time_ms`.

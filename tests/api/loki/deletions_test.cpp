@@ -22,7 +22,15 @@ struct Fixture {
 
     Fixture() {
         add_log_deletion_routes(
-            router, {clock, *catalog, changes, [this](std::string_view, const codec::LogDeletion& deletion) -> Status {
+            router, {clock, *catalog, changes,
+                     [](std::string_view, const model::LogScan& scan) -> Result<std::vector<model::Labels>> {
+                         const model::Labels stored{{"app", "a"}, {"env", "prod"}};
+                         const auto accepts = [&](const model::Matcher& one) {
+                             return one.matches(stored.get(one.name()));
+                         };
+                         return std::vector<model::Labels>(std::ranges::all_of(scan.streams, accepts) ? 1 : 0, stored);
+                     },
+                     [this](std::string_view, const codec::LogDeletion& deletion) -> Status {
                          erased.push_back(deletion);
                          return {};
                      }});
@@ -53,6 +61,17 @@ TEST_CASE("lines are deleted by the labels of their source and by time, and dele
     CHECK(all.at(0).double_or("end_time", 0) == 1'795'341'000);
     CHECK(f.call("DELETE", {{"request_id", all.at(0).string_or("request_id", "")}}).status == 400);
     CHECK(f.call("DELETE", {{"request_id", "other"}}).status == 404);
+}
+
+TEST_CASE("a misspelled label deletes nothing") {
+    Fixture f;
+    const auto status = [&](const char* query) { return f.call("POST", {{"query", query}, {"start", "1"}}).status; };
+    for (const char* query :
+         {R"({evn!="prod"})", R"({env=~".*"})", R"({app="a", evn!="prod"})", R"({app="a", evn=""})"})
+        CHECK_MESSAGE(status(query) == 400, query);
+    CHECK(f.erased.empty());
+    for (const char* query : {R"({app="a", env!="prod"})", R"({app=~".+"})", R"({app="gone", env!="prod"})"})
+        CHECK_MESSAGE(status(query) == 204, query);
 }
 
 TEST_CASE("the line filters of a deletion select the lines that a query would, also after decoding its record") {

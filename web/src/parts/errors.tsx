@@ -244,6 +244,11 @@ function Details({ id, edits, onEdit }: { id: string; edits: number; onEdit: () 
               )}
             </div>
             {g.stacktrace && <pre class="code">{g.stacktrace}</pre>}
+            {!g.stacktrace && !g.message && (
+              <p class="small dim">
+                No example is stored. Log deletion and retention clear it until the next occurrence.
+              </p>
+            )}
           </div>
         )}
       </Panel>
