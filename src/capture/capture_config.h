@@ -18,8 +18,7 @@ struct ValueRule {
 
 struct CaptureConfig {
     bool enabled = false;
-    Detail detail = Detail::values;
-    bool has_explicit_detail = false;
+    Detail detail = Detail::metadata;
     std::vector<ValueRule> value_rules;
     bool recordings = true;
     std::vector<std::string> routes;

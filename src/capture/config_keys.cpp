@@ -27,18 +27,6 @@ Key<CaptureConfig> patterns_key(std::string name,
     return key;
 }
 
-Key<CaptureConfig> detail_key() {
-    Key<CaptureConfig> key =
-        enum_key("capture.detail", {{"values", Detail::values}, {"metadata", Detail::metadata}}, &CaptureConfig::detail,
-                 "What is stored: headers, bodies and statements with best-effort redaction, or only routes, statuses, "
-                 "sizes, timings and statements without literals.");
-    key.set = [set = key.set](CaptureConfig& config, const RawValue& raw) {
-        config.has_explicit_detail = true;
-        return set(config, raw);
-    };
-    return key;
-}
-
 constexpr std::pair<std::string_view, std::string ValueRule::*> VALUE_RULE_FIELDS[] = {
     {"service", &ValueRule::service},
     {"route", &ValueRule::route},
@@ -77,7 +65,9 @@ Keys<CaptureConfig> capture_keys() {
     return {
         switch_key("capture.enabled", &CaptureConfig::enabled,
                    "Capture the requests, connections and CPU profiles of other processes with eBPF."),
-        detail_key(),
+        enum_key("capture.detail", {{"values", Detail::values}, {"metadata", Detail::metadata}}, &CaptureConfig::detail,
+                 "What is stored: headers, bodies and statements with best-effort redaction, or only routes, statuses, "
+                 "sizes, timings and statements without literals."),
         tables_key("capture.value_rules", "rules {service, environment, route, status}", &CaptureConfig::value_rules,
                    read_value_rule, write_value_rule, "Requests whose values are stored in metadata mode."),
         switch_key("capture.recordings", &CaptureConfig::recordings,

@@ -43,10 +43,11 @@ Status set_secret_names(std::span<const std::string> names) {
     static std::mutex mutex;  // guards scanners
     // Never freed: redactors keep pointing to theirs, also during exit.
     static auto& scanners = *new std::list<redact::Scanner>;
-    redact::Names table = TRY(redact::Names::make(true, names));
+    redact::Names table = TRY(redact::Names::make(redact::Coverage::tokens, names));
     const std::scoped_lock lock(mutex);
-    current_scanner = &scanners.emplace_back(redact::ScannerOptions{.cards = true, .tokens = true, .captured = true},
-                                             std::move(table), capture_redactions);
+    current_scanner = &scanners.emplace_back(
+        redact::ScannerOptions{.cards = true, .coverage = redact::Coverage::tokens, .captured = true}, std::move(table),
+        capture_redactions);
     return {};
 }
 

@@ -107,7 +107,7 @@ std::vector<std::string> agent_arguments(const InstallOptions& options, std::str
     if (!options.ports.empty()) out.insert(out.end(), {"--ports", options.ports});
     if (uses_pins(options)) out.insert(out.end(), {"--pin", options.pins.list});
     if (!options.site.empty()) out.insert(out.end(), {"--site", options.site});
-    if (options.capture) out.insert(out.end(), {"--capture", "--set", "capture.detail=metadata"});
+    if (options.capture) out.emplace_back("--capture");
     if (options.monitors) out.emplace_back("--monitors");
     return out;
 }

@@ -1,5 +1,6 @@
 #include "redact/fields.h"
 
+#include "redact/credentials.h"
 #include "redact/lexer.h"
 #include "redact/prose.h"
 
@@ -53,6 +54,7 @@ class FieldScanner : Lexer {
         for (const FoundName& name : names) {
             if (name.begin < resume_) continue;
             text = whole;
+            name_ = name;
             if (name.is_parameter && syntax_ != Syntax::json_pairs && redact_parameter(name)) continue;
             if (!name.match.has(ANYWHERE | IN_CAPTURE)) continue;
             const SecretField field = delimit(name);
@@ -69,6 +71,7 @@ class FieldScanner : Lexer {
 
   private:
     bool replace(size_t begin, size_t end, std::string_view quotes = {}) {
+        if (!is_credential(part(name_.begin, name_.end), name_.match, part(begin, end))) return true;
         out_.add(begin, end, std::string(quotes).append(TOKEN_MARKER).append(quotes));
         resume_ = std::max(resume_, end);
         return true;
@@ -450,6 +453,7 @@ class FieldScanner : Lexer {
     const Syntax syntax_;
     const bool captured_;
     Replacements out_;
+    FoundName name_;            // whose value is being read
     size_t resume_ = 0;         // names before it are part of a redacted value
     size_t last_list_end_ = 0;  // of the previous plural, so that no list is read twice
     size_t last_label_ = 0;     // of the previous JSON pair, where a backward search ends

@@ -10,6 +10,8 @@ namespace belfry::redact {
 struct SecretFormat {
     enum class Scope : uint8_t {
         any,
+        credentials,  // only with `Coverage::credentials`: the strict form of one that has the next scope
+        tokens,       // only with `Coverage::tokens`
         captured,
         statement,  // the value of an attribute such as `db.statement`
     };

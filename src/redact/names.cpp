@@ -14,26 +14,26 @@ struct BuiltInName {
 constexpr BuiltInName BUILT_IN_NAMES[] = {
     {"pass", IN_CAPTURE | AMBIGUOUS},
     {"pass", ANYWHERE | LAST_WORD | AMBIGUOUS},
-    {"pass word", ANYWHERE | STEM},
-    {"passwd", ANYWHERE | STEM},
-    {"pass phrase", ANYWHERE | STEM},
+    {"pass word", ANYWHERE | STEM | CREDENTIAL},
+    {"passwd", ANYWHERE | STEM | CREDENTIAL},
+    {"pass phrase", ANYWHERE | STEM | CREDENTIAL},
     {"pass code", ANYWHERE | STEM | NUMERIC},
     {"pwd", IN_CAPTURE},
-    {"pwd", ANYWHERE | LAST_WORD},
+    {"pwd", ANYWHERE | LAST_WORD | CREDENTIAL},
     {"secret", ANYWHERE | STEM | COMMON_WORD},
     {"token", ANYWHERE | HAS_VALUE | AMBIGUOUS},
-    {"authorization", ANYWHERE | IN_HEADER | COMMON_WORD | HAS_SCHEME},
-    {"cookie", ANYWHERE | IN_HEADER | COMMON_WORD | COOKIES},
+    {"authorization", ANYWHERE | IN_HEADER | COMMON_WORD | HAS_SCHEME | CREDENTIAL},
+    {"cookie", ANYWHERE | IN_HEADER | COMMON_WORD | COOKIES | CREDENTIAL},
     {"cookies", ANYWHERE | COMMON_WORD},
-    {"api key", ANYWHERE | IN_HEADER | HAS_VALUE},
+    {"api key", ANYWHERE | IN_HEADER | HAS_VALUE | CREDENTIAL | LONG_VALUE},
     {"access key", ANYWHERE},
-    {"account key", ANYWHERE},
+    {"account key", ANYWHERE | CREDENTIAL | LONG_VALUE},
     {"auth key", ANYWHERE},
     {"encryption key", ANYWHERE},
     {"master key", ANYWHERE},
-    {"private key", ANYWHERE},
-    {"secret key", ANYWHERE},
-    {"secret key base", ANYWHERE},
+    {"private key", ANYWHERE | CREDENTIAL | LONG_VALUE},
+    {"secret key", ANYWHERE | CREDENTIAL | LONG_VALUE},
+    {"secret key base", ANYWHERE | CREDENTIAL | LONG_VALUE},
     {"signing key", ANYWHERE},
     {"subscription key", ANYWHERE},
     {"_csrf", ANYWHERE},
@@ -100,6 +100,11 @@ constexpr BuiltInName BUILT_IN_NAMES[] = {
     {"signature-256", IN_HEADER},
     {"websocket-protocol", IN_HEADER},
 };
+/// The unambiguous names among those that the rows `token`, `secret` and `access key` match.
+constexpr std::string_view CREDENTIAL_NAMES[] = {
+    "access token",  "api token",     "auth token",     "bearer token",   "bot token",        "github token",
+    "private token", "refresh token", "security token", "session token",  "vault token",      "api secret",
+    "app secret",    "client secret", "jwt secret",     "webhook secret", "secret access key"};
 constexpr std::string_view VALUE_QUALIFIERS[] = {"value", "string", "binary"};
 constexpr std::string_view STEM_QUALIFIERS[] = {"confirm", "confirmation", "new",  "old", "repeat",
                                                 "hash",    "digest",       "text", "data"};
@@ -165,16 +170,21 @@ std::string_view longest_word(std::string_view words) {
 
 }  // namespace
 
-Result<Names> Names::make(bool has_built_in, std::span<const std::string> extra) {
+Result<Names> Names::make(Coverage coverage, std::span<const std::string> extra) {
     if (extra.size() > EXTRA_NAMES_MAX) return make_error(Code::invalid, "more than {} names", EXTRA_NAMES_MAX);
     Names out;
-    if (has_built_in) {
+    if (coverage != Coverage::none) {
         for (const std::string_view word : VALUE_QUALIFIERS)
             out.add(std::string(word), ALL_PLACES | QUALIFIER | STEM | HAS_VALUE);
         for (const std::string_view word : STEM_QUALIFIERS)
             out.add(std::string(word), ALL_PLACES | QUALIFIER | STEM);
         for (const BuiltInName& name : BUILT_IN_NAMES)
-            out.add(std::string(name.words), name.flags);
+            if (coverage == Coverage::tokens)
+                out.add(std::string(name.words), name.flags & ~CREDENTIAL);
+            else if ((name.flags & CREDENTIAL) != 0)
+                out.add(std::string(name.words), name.flags);
+        for (const std::string_view words : CREDENTIAL_NAMES)
+            if (coverage == Coverage::credentials) out.add(std::string(words), ANYWHERE | CREDENTIAL | LONG_VALUE);
         for (const std::string_view words : HARMLESS_NAMES)
             out.add(std::string(words), ALL_PLACES | NOT_SECRET);
     }
@@ -183,7 +193,8 @@ Result<Names> Names::make(bool has_built_in, std::span<const std::string> extra)
         if (longest_word(words).size() < 2 || !std::ranges::all_of(name, is_name_byte))
             return make_error(Code::invalid,
                               "expected words of ASCII letters and digits, separated by _, - or ., got \"{}\"", name);
-        if (!out.is_secret_attribute(name)) out.add(words, ANYWHERE | LAST_WORD);
+        if (const NameMatch known = out.find_attribute(name); !known || known.has(CREDENTIAL))
+            out.add(words, ANYWHERE | LAST_WORD);
     }
     return out;
 }
@@ -252,12 +263,12 @@ NameMatch Names::find_in_path(std::string_view path, uint32_t places) const {
     return {};
 }
 
-bool Names::is_secret_attribute(std::string_view name) const {
+NameMatch Names::find_attribute(std::string_view name) const {
     if (const NameMatch match = find(name, ANYWHERE); match && !match.is_plural)
-        return !name.ends_with("PWD");  // the shell's working directory
+        return name.ends_with("PWD") ? NameMatch{} : match;  // the shell's working directory
     const size_t dot = name.rfind('.');
     const std::string_view parent = name.substr(0, dot);
-    return dot != name.npos && ends_with_any(parent, {"cookies"}) && find(parent, ANYWHERE);
+    return dot != name.npos && ends_with_any(parent, {"cookies"}) ? find(parent, ANYWHERE) : NameMatch{};
 }
 
 bool Names::is_secret_header(std::string_view name) const {

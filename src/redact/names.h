@@ -36,6 +36,16 @@ inline constexpr uint32_t NUMERIC = 1 << 18;      // a number is a secret even a
 inline constexpr uint32_t COOKIES = 1 << 19;      // as a header, the value is the rest of the line
 inline constexpr uint32_t HAS_SCHEME = 1 << 20;   // as a header, the value begins with a scheme such as `Basic`
 inline constexpr uint32_t GENERATED = 1 << 21;    // in logs and spans, an unquoted word is not its value
+// Only with `Coverage::credentials`.
+inline constexpr uint32_t CREDENTIAL = 1 << 22;  // the name is unambiguous, and `is_credential` decides about its value
+inline constexpr uint32_t LONG_VALUE = 1 << 23;  // a short value or a constant is an ID, as in Kafka's `api_key=3`
+
+/// Which built-in names and formats apply. Each level includes the previous one.
+enum class Coverage : uint8_t {
+    none,
+    credentials,  // only what cannot be an ordinary ID or word
+    tokens,
+};
 
 /// Whether a value that begins with `first` is the shell's working directory, and not an ODBC password.
 [[nodiscard]] inline bool is_directory(std::string_view name, char first) {
@@ -56,7 +66,7 @@ struct NameMatch {
 class Names {
   public:
     /// `extra`: the user's names, which match the last words of a name anywhere.
-    [[nodiscard]] static Result<Names> make(bool has_built_in, std::span<const std::string> extra);
+    [[nodiscard]] static Result<Names> make(Coverage coverage, std::span<const std::string> extra);
 
     /// Every name that matches outside a header contains one of these.
     [[nodiscard]] std::vector<Keyword> keywords(uint32_t places, uint32_t tags) const;
@@ -66,8 +76,8 @@ class Names {
     /// For captured data, where the members of a secret are secret too: `secrets.stripe`, `token[0]`.
     [[nodiscard]] NameMatch find_in_path(std::string_view path, uint32_t places) const;
 
-    /// Whether the whole value of a span attribute, log field or label is a secret.
-    [[nodiscard]] bool is_secret_attribute(std::string_view name) const;
+    /// The row by which the whole value of a span attribute, log field or label is a secret.
+    [[nodiscard]] NameMatch find_attribute(std::string_view name) const;
     [[nodiscard]] bool is_secret_header(std::string_view name) const;
     /// For the columns, keys and fields of captured protocols. It errs on the side of redaction.
     [[nodiscard]] bool is_secret_column(std::string_view name) const;

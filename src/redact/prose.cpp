@@ -67,8 +67,8 @@ bool is_prose(const Lexer& lexer, const FoundName& name, size_t value, bool is_e
     if (name.match.has(HAS_SCHEME) &&
         (is_authentication_scheme(first) || looks_like_secret(lexer, value + first.size() + 1)))
         return false;
-    const bool is_common =
-        name.match.is_bare && name.match.has(COMMON_WORD) && !is_capital(word[0]) && !is_any_of(previous, ",\"'");
+    const bool is_common = name.match.has(CREDENTIAL) || (name.match.is_bare && name.match.has(COMMON_WORD) &&
+                                                          !is_capital(word[0]) && !is_any_of(previous, ",\"'"));
     return is_common || is_tight || before == '/' ? !looks_like_secret(lexer, value) : begins_sentence(lexer, value);
 }
 

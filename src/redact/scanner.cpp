@@ -56,6 +56,15 @@ bool has_user_info(std::string_view text) {
     return false;
 }
 
+bool applies(SecretFormat::Scope scope, const ScannerOptions& options) {
+    switch (scope) {
+        case SecretFormat::Scope::credentials: return options.coverage == Coverage::credentials;
+        case SecretFormat::Scope::tokens: return options.coverage == Coverage::tokens;
+        case SecretFormat::Scope::captured: return options.coverage == Coverage::tokens && options.captured;
+        default: return options.coverage != Coverage::none;
+    }
+}
+
 bool names_statement(std::string_view name) {
     return ends_with_any(name, {"db.statement", "db_statement", "db.query.text", "db_query_text", "db.query_text",
                                 "redis.raw_command", "redis_raw_command"});
@@ -74,7 +83,7 @@ Scanner::Scanner(ScannerOptions options, Names names, CounterFamily& redactions)
 std::vector<Keyword> Scanner::compile_formats() {
     std::vector<Keyword> keywords = names_.keywords(options_.captured ? IN_HEADER - 1 : IN_CAPTURE - 1, NAME_HINT);
     for (const SecretFormat& format : secret_formats()) {
-        if (!options_.tokens || (format.scope == SecretFormat::Scope::captured && !options_.captured)) continue;
+        if (!applies(format.scope, options_)) continue;
         const uint32_t hint = 1U << formats_.size();
         INVARIANT(hint < NAME_HINT, "each format has a bit");
         formats_.push_back({built_in_pattern(format.regex), format.scope});

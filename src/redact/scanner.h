@@ -12,8 +12,8 @@ namespace belfry::redact {
 struct ScannerOptions {
     bool cards = false;
     bool mail = false;
-    bool tokens = false;    // the built-in names and formats
-    bool captured = false;  // also those that are too ambiguous for logs and spans
+    Coverage coverage = Coverage::none;  // of the built-in formats
+    bool captured = false;               // also those that are too ambiguous for logs and spans
     std::vector<model::Pattern> patterns = {};
 };
 
@@ -26,6 +26,10 @@ class Scanner {
 
     [[nodiscard]] const Names& names() const { return names_; }
 
+    /// Whether a rule can match a text for which `may_contain_secret` is false, or a number.
+    [[nodiscard]] bool needs_every_value() const {
+        return options_.cards || options_.mail || !options_.patterns.empty();
+    }
     /// The prefilter. If it returns false, the text has no card number, token or secret name, plain or encoded.
     [[nodiscard]] bool may_contain_secret(std::string_view text, ByteClasses classes) const;
     /// The redacted text, if it contains a secret, plain or encoded. `name`: of the attribute whose value it is.

@@ -38,7 +38,8 @@ void measure(const Load& load) {
         "Content-Length: {}\r\n\r\n{}",
         load.body.size(), load.body);
     CountedRows rows;
-    capture::Tracker tracker({.redact = load.redact}, rows, {.on_exchange = [](auto&&...) {}});
+    capture::Tracker tracker({.detail = capture::Detail::values, .redact = load.redact}, rows,
+                             {.on_exchange = [](auto&&...) {}});
     capture::SocketEvent event{.local = {.family = AF_INET}, .remote = {.family = AF_INET, .port = 80}};
     double best_ns = 1e18;
     for (int round = 0; round < ROUNDS; ++round) {

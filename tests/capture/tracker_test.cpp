@@ -70,7 +70,7 @@ TEST_CASE("tracker: a wrong guess is corrected") {
     SUBCASE("at once when the parser rejects the bytes") {
         const capture::ProtocolSpec specs[] = {
             {capture::Protocol::mux, "mux", http.match, MistakenParser<Parser::State::lost>::make}, http};
-        TrackerRig rig({}, specs);
+        TrackerRig rig({.detail = capture::Detail::values}, specs);
         rig.play_all(one_request());
         CHECK(rig.take().size() == 1);
     }
@@ -78,7 +78,7 @@ TEST_CASE("tracker: a wrong guess is corrected") {
         const auto match = [](std::string_view bytes, auto) { return bytes == "?" ? Match::from_client : Match::no; };
         const capture::ProtocolSpec specs[] = {
             {capture::Protocol::mux, "mux", match, MistakenParser<Parser::State::parsing>::make}, http};
-        TrackerRig rig({}, specs);
+        TrackerRig rig({.detail = capture::Detail::values}, specs);
         rig.play(from_client("?"));
         for (int i = 0; i < 5; ++i)
             rig.play_all(one_request());
@@ -290,7 +290,7 @@ TEST_CASE("tracker: a failed connect is a row and not a connection") {
 
 TEST_CASE("tracker: a flood of connections evicts the least recently used within the budget") {
     constexpr uint64_t BUDGET_BYTES = 256 << 10;
-    TrackerRig rig({.redact = false, .buffer_bytes_max = BUDGET_BYTES});
+    TrackerRig rig({.detail = capture::Detail::values, .redact = false, .buffer_bytes_max = BUDGET_BYTES});
     rig.socket.role = capture::Role::client;
     for (uint16_t i = 2; i < 1000; ++i) {
         rig.socket.socket_id = rig.socket.remote.port = i;
@@ -309,7 +309,7 @@ TEST_CASE("tracker: a flood of connections evicts the least recently used within
 
 TEST_CASE("tracker: a connection whose parser state is evicted is counted once") {
     constexpr uint64_t BUDGET_BYTES = 256 << 10;
-    TrackerRig rig({.redact = false, .buffer_bytes_max = BUDGET_BYTES});
+    TrackerRig rig({.detail = capture::Detail::values, .redact = false, .buffer_bytes_max = BUDGET_BYTES});
     const auto flush = [&] {
         rig.tracker.flush(rig.now_ns);
         return rig.take_text({"conn_open", "conn_close", "conn_active", "bytes_sent"}, TableId::conn_stats);
@@ -349,7 +349,7 @@ TEST_CASE("tracker: an idle connection stays open unless its close may have been
 TEST_CASE("tracker: its memory estimate is close to the heap in use") {
     for (const std::string name : {"go_http", "python_grpc", "dig_tcp"}) {
         const std::vector<Transfer> transfers = web_recording(name);
-        TrackerRig rig({.redact = false});
+        TrackerRig rig({.detail = capture::Detail::values, .redact = false});
         const uint64_t before = heap_bytes();
         for (int i = 0; i < 50; ++i, rig.next_socket())
             rig.play_all(transfers);

@@ -36,7 +36,7 @@ def test_metadata_mode_stores_values_only_during_a_recording():
         with CaptureServer("capture.persist=true", data=data) as server, program(8080, sys.executable, "-c", SHOP):
             post("earlier")
             until("a row with values", lambda: server.rows("http_events", SERVED))
-        with CaptureServer("capture.persist=true", "capture.detail=metadata", data=data) as server, shop():
+        with CaptureServer("capture.persist=true", data=data, detail=None) as server, shop():
             reader, recorder = read_key(data, "reader"), read_key(data, "recorder", "--permission", "pxl-payloads")
             post(MARKER)
             until("a row without values", lambda: len(server.rows("http_events", SERVED)) == 2)

@@ -73,9 +73,15 @@ def with_private_openssl(*programs):
 
 
 class CaptureServer(Server):
-    def __init__(self, *settings, data=None):
+    def __init__(self, *settings, data=None, detail="values"):
+        """With `detail=None`, the server has its default."""
         self.has_uprobes = any(setting.startswith("capture.tls_processes=") for setting in settings)
-        all_settings = ["capture.stats_interval=200ms", *settings, "capture.scope=netns"]
+        all_settings = [
+            "capture.stats_interval=200ms",
+            *([f"capture.detail={detail}"] if detail else []),
+            *settings,
+            "capture.scope=netns",
+        ]
         super().__init__("--capture", *(word for setting in all_settings for word in ("--set", setting)), data=data)
 
     def start(self):

@@ -169,7 +169,7 @@ TEST_CASE("agent versions compare by number") {
 TEST_CASE("install texts reject input that a shell would interpret") {
     CHECK(fleet::install_text("command", {.url = "https://[::1]:2353", .site = "fra-1", .capture = true}).value() ==
           "sudo BELFRY_KEY=bf_i_... belfry agent --to 'https://[::1]:2353' --listen 127.0.0.1:2353 --data "
-          "./belfry-agent --site fra-1 --capture --set capture.detail=metadata\n");
+          "./belfry-agent --site fra-1 --capture\n");
     for (const char* format : {"command", "systemd", "kubernetes"}) {
         CHECK(fleet::install_text(format, {.url = "https://a", .monitors = true}).value().find("--monitors") !=
               std::string::npos);

@@ -92,8 +92,10 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* bytes, size_t size) {
             metadata.on_event(event);
     }
     int64_t last_drop_ns = 0;
-    capture::Tracker tracker({.buffer_bytes_max = FUZZ_BUDGET_BYTES, .body_bytes_max = options.body_bytes_max}, rows,
-                             {.last_drop_ns = [&] { return last_drop_ns; }});
+    capture::Tracker tracker({.detail = capture::Detail::values,
+                              .buffer_bytes_max = FUZZ_BUDGET_BYTES,
+                              .body_bytes_max = options.body_bytes_max},
+                             rows, {.last_drop_ns = [&] { return last_drop_ns; }});
     for (const SocketEvent& event : events) {
         tracker.on_event(event);
         if (event.bytes.empty()) tracker.flush(event.time_ns);

@@ -1,4 +1,4 @@
-// The two corpora in tests/golden/redact, against every signal.
+// The corpora in tests/golden/redact, against every signal.
 #include "base/json.h"
 #include "capture/protocol/http_message.h"
 #include "capture/protocol/row_text.h"
@@ -73,6 +73,36 @@ TEST_CASE("redaction: no signal changes a harmless line of the corpus") {
             CHECK_MESSAGE(stored.second == line, stored.first);
 }
 
+TEST_CASE("redaction: the default rules remove credentials from logs, spans and bodies") {
+    const Signals signals{{}};
+    for (const std::string& line : corpus_lines("credentials.txt"))
+        for (const std::string& stored :
+             {signals.logs.redact(line), signals.attribute("note", line), signals.bodies.scrub(line)}) {
+            INFO(stored);
+            CHECK(stored.find("Zq81") == line.npos);
+            CHECK((stored.find("plum") == line.npos) == (line.find("plum") == line.npos));
+            CHECK(JsonView::parse(stored).ok() == JsonView::parse(line).ok());
+        }
+    for (const char* name : {"http.request.header.authorization", "db.password", "x-api-key", "refreshToken"})
+        CHECK(signals.attribute(name, "Zq81xTr0ub4dor") == "[token]");
+    CHECK(signals.attribute("http.request.header.cookie", "sid=Zq81") == "[token]");
+    CHECK(Signals{{.redact_credentials = false}}.logs.redact("password=Zq81") == "password=Zq81");
+}
+
+TEST_CASE("redaction: the default rules keep IDs, flags, placeholders and source code") {
+    const Signals signals{{}};
+    for (const char* corpus : {"harmless.txt", "identifiers.txt"})
+        for (const std::string& line : corpus_lines(corpus)) {
+            CHECK(signals.logs.redact(line) == line);
+            CHECK(signals.attribute("note", line) == line);
+        }
+    for (const auto& [name, value] : {std::pair("kafka.api_key", "18"),
+                                      {"user.has_password", "true"},
+                                      {"payment.authorization", "auth_1Nq81"},
+                                      {"page.token", "Cg0KB2E5"}})
+        CHECK(signals.attribute(name, value) == value);
+}
+
 TEST_CASE("redaction: one configured name applies to every signal and syntax") {
     const Signals signals{{.secret_names = {"tenant-sig"}}};
     REQUIRE(capture::set_secret_names(signals.config.secret_names).ok());
@@ -88,7 +118,7 @@ TEST_CASE("redaction: one configured name applies to every signal and syntax") {
     for (const char* text : {"tenant=kiwi", "subtenant_sig=kiwi", "tenant_sig_version=2"})
         for (const auto& stored : signals.store(text))
             CHECK(stored.second == text);
-    CHECK(signals.logs.redact("password=kiwi") == "password=kiwi");  // without the rule `token`
+    CHECK(signals.logs.redact("token=kiwi") == "token=kiwi");  // without the rule `token`
     REQUIRE(capture::set_secret_names({}).ok());
     CHECK_FALSE(capture::is_secret_name("tenant_sig"));
 }
@@ -99,8 +129,8 @@ TEST_CASE("redaction: a configured name must be made of ASCII words") {
 }
 
 TEST_CASE("redaction: the prefilter finds encoded secrets, and skips ordinary and redacted text") {
-    const Scanner scanner({.cards = true, .tokens = true, .captured = true}, Names::make(true, {}).value(),
-                          ingest::span_secrets);
+    const Scanner scanner({.cards = true, .coverage = Coverage::tokens, .captured = true},
+                          Names::make(Coverage::tokens, {}).value(), ingest::span_secrets);
     const auto passes = [&](std::string_view text) { return scanner.may_contain_secret(text, ByteClasses::of(text)); };
     for (const std::string_view hint : {"PWD", "eyJ", "sk-", "?sig=", "cvv\"", "options.auth", "4222222222222",
                                         "4111 1111-1111 1111", ":z@", "api_k%65y", "api_k\\u0065y", "api_k%2565y"})

@@ -39,7 +39,7 @@ inline capture::Endpoint ip_endpoint(const std::string& address, uint16_t port) 
 /// A tracker that is fed hand-made events. Each event is 1 µs after the previous one.
 class TrackerRig : private table::RowSink {
   public:
-    explicit TrackerRig(const capture::CaptureConfig& config = {},
+    explicit TrackerRig(const capture::CaptureConfig& config = {.detail = capture::Detail::values},
                         std::span<const capture::ProtocolSpec> specs = capture::protocols())
         : tracker(config, *this, callbacks(), specs) {}
 

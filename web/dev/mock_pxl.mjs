@@ -149,7 +149,7 @@ export function mockPxl(o, hostile, { ok, fail }) {
           { name: 'profiler', active: true, reason: '' },
           { name: 'tls', active: !o.full, reason: o.full ? 'uprobes require CAP_SYS_ADMIN' : '' },
         ],
-        enable_command: 'sudo belfry serve --capture --set capture.detail=metadata',
+        enable_command: 'sudo belfry serve --capture',
         dropped_events: o.full ? 1200 : 0,
         discarded_exchanges: 0,
       }),

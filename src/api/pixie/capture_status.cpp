@@ -33,8 +33,7 @@ std::string privileged_launcher() {
 /// It keeps the user, the data directory and the address, and never widens the scope.
 std::string enable_command(const CaptureFacts& facts) {
     std::string out = privileged_launcher() + " belfry serve --capture";
-    out += facts.stores_values && facts.has_explicit_detail ? " --set capture.detail=values"
-                                                            : " --set capture.detail=metadata";
+    if (facts.stores_values) out += " --set capture.detail=values";
     out += " --data " + shell_argument(facts.data_directory) + " --listen " + shell_argument(facts.listen);
     if (facts.scope != std::vector<std::string>{"host"}) {
         JsonWriter scope;

@@ -20,7 +20,6 @@ struct CaptureFacts {
     bool enabled = false;
     std::vector<std::string> scope;
     bool stores_values = false;
-    bool has_explicit_detail = false;
     std::vector<ProbeFacts> probes;
     uint64_t events = 0;
     uint64_t dropped_events = 0;

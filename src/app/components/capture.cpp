@@ -78,9 +78,6 @@ void CaptureComponent::start() {
     else if (expire_files())
         expiry_.emplace("capture-expiry", EXPIRY_MS, [this] { expire_files(); });
     if (!collector_) return;
-    if (!config_.has_explicit_detail)
-        log_warn("capture", "storing headers, bodies and SQL values, which can contain personal data and secrets",
-                 {{"remedy", "set capture.detail to metadata to store none, or to values to silence this notice"}});
     collector_->start();
     for (const capture::FacilityStatus& facility : collector_->status())
         if (!facility.active && !facility.remedy.empty())
@@ -184,7 +181,6 @@ void CaptureComponent::add_routes(http::Router& router) {
         pixie::CaptureFacts facts{.enabled = config_.enabled,
                                   .scope = config_.scope,
                                   .stores_values = config_.detail == capture::Detail::values,
-                                  .has_explicit_detail = config_.has_explicit_detail,
                                   .events = capture::capture_events.value(),
                                   .dropped_events = capture::capture_dropped_events.value(),
                                   .discarded_exchanges = capture::capture_discarded_exchanges.value(),

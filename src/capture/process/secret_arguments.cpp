@@ -57,7 +57,7 @@ bool is_listed(std::string_view list, std::string_view word) {
 /// `--db-pass` and `-password`, but neither `--password-file` nor `--no-password`.
 bool is_secret_option(std::string_view name) {
     constexpr std::string_view SWITCH_PREFIXES[] = {"--no-", "--ask-", "--skip-"};
-    return name.starts_with('-') && secret_names().is_secret_attribute(name) &&
+    return name.starts_with('-') && secret_names().find_attribute(name) &&
            std::ranges::none_of(SWITCH_PREFIXES, [&](std::string_view prefix) { return name.starts_with(prefix); });
 }
 

@@ -12,7 +12,8 @@ std::optional<std::string> redact_form(std::string_view text, const SpanRules& r
     for (size_t begin = 0; begin < text.size();) {
         const std::string_view field = text.substr(begin, text.find('&', begin) - begin);
         const std::string_view word = field.substr(0, field.find_first_of(" \t\r\n"));
-        if (const size_t equals = word.find('='); equals != word.npos && rules.names_secret(word.substr(0, equals)))
+        if (const size_t equals = word.find('=');
+            equals != word.npos && rules.is_secret_value(word.substr(0, equals), word.substr(equals + 1)))
             out.add(begin + equals + 1, begin + word.size());
         begin += field.size() + 1;
     }

@@ -1,6 +1,7 @@
 #include "ingest/logs/scrub.h"
 
 #include "model/span.h"
+#include "redact/prefilter.h"
 
 #include <unordered_map>
 
@@ -10,10 +11,12 @@ namespace {
 /// By stored name: the original name, where the rules find more in it.
 using OriginalNames = std::unordered_map<std::string_view, std::string_view>;
 
-/// Lines as spans: their sources are resources, and a line's first attribute is its text.
+/// The lines that pass the prefilter, as spans: their sources are resources, and a line's first attribute is its text.
 class LineBatch {
   public:
-    LineBatch(model::LogLines& lines, const OriginalNames& originals) : lines_(lines), originals_(originals) {
+    LineBatch(model::LogLines& lines, const OriginalNames& originals, const redact::Scanner& scanner)
+        : lines_(lines), originals_(originals) {
+        redact::Prefilter filter(scanner);
         for (const model::LogLines::Stream& stream : lines.streams) {
             const model::LabelsView labels(stream.labels);
             model::SpanScope& scope = batch_.scopes.emplace_back();
@@ -23,6 +26,12 @@ class LineBatch {
             for (const model::Label& label : labels)
                 add(batch_.resources.back().attributes, key_of(label), label.value);
             for (const model::LogLines::Line& line : lines.lines_of(stream)) {
+                for (const model::Label& label : lines.metadata_of(line)) {
+                    filter.add_name(key_of(label));
+                    filter.add_text(label.value);
+                }
+                if (!filter.finish(line.text)) continue;
+                line_indexes_.push_back(static_cast<size_t>(&line - lines.lines.data()));
                 model::Span span;
                 span.scope = scope.resource;
                 span.attributes = begin_rows();
@@ -42,10 +51,9 @@ class LineBatch {
         size_t next = 0;
         for (size_t i = 0; i < lines_.streams.size(); ++i) {
             const bool has_changed = take_labels(lines_.streams[i], batch_.resources[i].attributes);
-            for (uint32_t k = 0; k < lines_.streams[i].line_count; ++k) {
-                model::LogLines::Line& line = lines_.lines[lines_.streams[i].line_begin + k];
-                if (take_line(line, batch_.spans[next++].attributes) || has_changed) ++out;
-            }
+            if (has_changed) out += lines_.streams[i].line_count;
+            for (; next < batch_.spans.size() && batch_.spans[next].scope == i; ++next)
+                if (take_line(lines_.lines[line_indexes_[next]], batch_.spans[next].attributes) && !has_changed) ++out;
         }
         return out;
     }
@@ -93,14 +101,18 @@ class LineBatch {
     model::LogLines& lines_;
     const OriginalNames& originals_;
     model::SpanBatch batch_;
+    std::vector<size_t> line_indexes_;  // of each span
 };
 
 OriginalNames original_names(const SpanRules& rules, std::span<const RenamedField> renamed) {
     OriginalNames out;
+    redact::Prefilter filter(*rules.scanner());
     for (const RenamedField& field : renamed) {
         if (field.stored == SERVICE_LABEL || field.stored == model::LEVEL_LABEL) continue;
         const auto earlier = out.find(field.original);  // it may have been renamed twice
         const std::string_view original = earlier == out.end() ? field.original : earlier->second;
+        filter.add_name(original);
+        if (!filter.finish()) continue;
         if (rules.scrub(original))
             out.insert_or_assign(field.stored, original);
         else if (rules.names_secret(original) && !rules.names_secret(field.stored))
@@ -153,6 +165,7 @@ Result<LineSecrets> LineSecrets::make(SpanRulesConfig config) {
     LineSecrets out;
     config.changes.clear();  // of attributes
     out.on_ = !config.empty();
+    out.trims_truncated_ = config.has_additional_rules();
     for (SecretException exception : std::vector(config.secrets_kept)) {
         if (exception.attribute.empty()) continue;
         exception.attribute = field_name(exception.attribute);
@@ -166,9 +179,9 @@ uint64_t LineSecrets::apply(model::LogLines& lines,
                             std::span<const RenamedField> renamed,
                             size_t line_bytes_max) const {
     if (!on_) return 0;
-    trim_truncated(lines, line_bytes_max);
+    if (trims_truncated_) trim_truncated(lines, line_bytes_max);
     const OriginalNames originals = original_names(rules_, renamed);
-    LineBatch spans(lines, originals);
+    LineBatch spans(lines, originals, *rules_.scanner());
     return rules_.apply(spans.batch(), lines.texts) ? spans.take_over() : 0;
 }
 

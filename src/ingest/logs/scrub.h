@@ -25,6 +25,7 @@ class LineSecrets {
 
   private:
     bool on_ = false;
+    bool trims_truncated_ = false;  // agents apply the default rules before they truncate
     SpanRules rules_;
 };
 

@@ -145,9 +145,12 @@ Keys<SpanRulesConfig> span_rule_keys() {
                    &SpanRulesConfig::changes, read_change, write_change,
                    "Span attributes to add, rename or drop before storage. A rule with a service applies to that "
                    "service only."),
+        switch_key("span.redact_credentials", &SpanRulesConfig::redact_credentials,
+                   "Redact credentials with an unambiguous syntax in spans and log lines, such as Authorization "
+                   "headers and passwords in URLs."),
         list_key("span.secrets", "card, mail, token", &SpanRulesConfig::secrets,
-                 "Kinds of secrets to redact in spans and log lines: card numbers, email addresses, and tokens, "
-                 "including the values of attributes such as password or authorization."),
+                 "Further secrets to redact in spans and log lines: card numbers, email addresses, and values that may "
+                 "be tokens."),
         list_key("span.secret_names", "name", &SpanRulesConfig::secret_names,
                  "Additional field names whose values are redacted in spans, log lines and captured data. Each matches "
                  "the last words of a name, ignoring case and separators."),

@@ -3,7 +3,8 @@
 #include "codec/otlp_value.h"
 #include "ingest/traces/stats.h"
 #include "model/log_lines.h"
-#include "redact/scanner.h"
+#include "redact/credentials.h"
+#include "redact/prefilter.h"
 
 #include <unordered_map>
 #include <unordered_set>
@@ -35,13 +36,15 @@ Result<SpanRules> SpanRules::make(SpanRulesConfig config) {
         if (std::ranges::count(KINDS, kind) == 0)
             return make_error(Code::invalid, "span.secrets: expected card, mail or token, got {}", kind);
     const auto has = [&](std::string_view kind) { return std::ranges::count(config.secrets, kind) != 0; };
-    redact::ScannerOptions options{.cards = has("card"), .mail = has("mail"), .tokens = has("token")};
+    redact::ScannerOptions options{.cards = has("card"), .mail = has("mail")};
+    if (config.redact_credentials) options.coverage = redact::Coverage::credentials;
+    if (has("token")) options.coverage = redact::Coverage::tokens;
     for (const std::string& regex : config.secret_patterns)
         options.patterns.push_back(TRY(model::Pattern::make(regex).context("span.secret_patterns")));
     SpanRules out;
     if (config.redacts()) {
         redact::Names names =
-            TRY(redact::Names::make(options.tokens, config.secret_names).context("span.secret_names"));
+            TRY(redact::Names::make(options.coverage, config.secret_names).context("span.secret_names"));
         out.scanner_ = std::make_shared<const redact::Scanner>(std::move(options), std::move(names), span_secrets);
     }
     out.config_ = std::move(config);
@@ -53,7 +56,11 @@ std::optional<std::string> SpanRules::scrub(std::string_view text, std::string_v
 }
 
 bool SpanRules::names_secret(std::string_view name) const {
-    return scanner_ && scanner_->names().is_secret_attribute(name);
+    return scanner_ && scanner_->names().find_attribute(name);
+}
+
+bool SpanRules::is_secret_value(std::string_view name, std::string_view value) const {
+    return scanner_ && redact::is_credential(name, scanner_->names().find_attribute(name), value);
 }
 
 bool SpanRules::kept(const Place& place, std::string_view attribute) const {
@@ -84,16 +91,45 @@ class SpanRules::Run {
         for (model::SpanScope& scope : batch_.scopes)
             drop(scope.attributes, services[scope.resource]);
         if (!rules_.scanner_) return changed_;
+        redact::Prefilter filter(*rules_.scanner_);
+        const auto scrub_shared = [&](Rows rows, std::string_view service) {
+            add(filter, rows);
+            if (filter.finish()) scrub(rows, {.service = service, .operation = ""});
+        };
         for (size_t i = 0; i < batch_.resources.size(); ++i)
-            scrub(batch_.resources[i].attributes, {.service = services[i], .operation = ""});
+            scrub_shared(batch_.resources[i].attributes, services[i]);
         for (const model::SpanScope& scope : batch_.scopes)
-            scrub(scope.attributes, {.service = services[scope.resource], .operation = ""});
+            scrub_shared(scope.attributes, services[scope.resource]);
         for (model::Span& span : batch_.spans)
-            scrub(span, {.service = services[batch_.scopes[span.scope].resource], .operation = span.name});
+            if (may_have_secret(filter, span))
+                scrub(span, {.service = services[batch_.scopes[span.scope].resource], .operation = span.name});
         return changed_;
     }
 
   private:
+    /// The encoding of a list or map contains its strings unchanged.
+    void add(redact::Prefilter& filter, Rows rows) const {
+        for (const Attribute& attribute : batch_.attributes_of(rows)) {
+            filter.add_name(attribute.key);
+            filter.add_text(attribute.value.text);
+        }
+    }
+
+    [[nodiscard]] bool may_have_secret(redact::Prefilter& filter, const model::Span& span) const {
+        add(filter, span.attributes);
+        for (const model::SpanEvent& event : batch_.events_of(span)) {
+            add(filter, event.attributes);
+            filter.add_text(event.name);
+        }
+        for (const model::SpanLink& link : batch_.links_of(span)) {
+            add(filter, link.attributes);
+            filter.add_text(link.trace_state);
+        }
+        for (const std::string_view text : {span.trace_state, span.status_message, span.name})
+            filter.add_text(text);
+        return filter.finish();
+    }
+
     /// Applies the drop rules to attributes other than a span's own.
     void drop(Rows& rows, std::string_view service, std::optional<std::string_view> exempt = std::nullopt) {
         const std::vector<AttributeChange>& rules = rules_.config_.changes;
@@ -211,13 +247,20 @@ class SpanRules::Run {
         return std::nullopt;
     }
 
+    [[nodiscard]] bool has_secret_value(const Attribute& attribute) const {
+        if (!rules_.names_secret(attribute.key)) return false;
+        std::string text;
+        codec::append_text(text, attribute.value);
+        return rules_.is_secret_value(attribute.key, text);
+    }
+
     void scrub(Rows rows, const Place& place) {
         for (uint32_t i = 0; i < rows.count; ++i) {
             Attribute& attribute = batch_.attributes[rows.begin + i];
             AttributeValue& value = attribute.value;
             if (value.kind == ValueKind::none || value.kind == ValueKind::boolean) continue;
             if (rules_.kept(place, attribute.key)) continue;
-            if (rules_.names_secret(attribute.key)) {
+            if (has_secret_value(attribute)) {
                 span_secrets.at({"token"}).add();
                 value = {.kind = ValueKind::text, .text = "[token]"};
                 found(place, attribute.key);

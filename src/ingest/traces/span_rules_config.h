@@ -29,8 +29,12 @@ struct SpanRulesConfig {
     std::vector<std::string> secret_patterns;  // regular expressions
     std::vector<SecretException> secrets_kept;
     std::vector<AttributeChange> changes;  // in this order
+    bool redact_credentials = true;
 
-    [[nodiscard]] bool redacts() const { return !secrets.empty() || !secret_names.empty() || !secret_patterns.empty(); }
+    [[nodiscard]] bool has_additional_rules() const {
+        return !secrets.empty() || !secret_names.empty() || !secret_patterns.empty();
+    }
+    [[nodiscard]] bool redacts() const { return redact_credentials || has_additional_rules(); }
     [[nodiscard]] bool empty() const { return !redacts() && changes.empty(); }
 };
 

@@ -108,7 +108,7 @@ TEST_CASE("database recordings: the tracker infers protocol and role on both sid
         CHECK(side.role == role);
         tracked->emit(exchange);
     };
-    Tracker tracker({}, ignored, {.on_exchange = on_exchange});
+    Tracker tracker({.detail = capture::Detail::values}, ignored, {.on_exchange = on_exchange});
     SocketEvent event{.remote = {.family = AF_INET}};
     for (const std::string name : DATABASE_RECORDINGS) {
         CAPTURE(name);

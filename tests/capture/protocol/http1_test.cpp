@@ -24,7 +24,7 @@ std::string http_summary(TrackerRig& rig) {
 
 /// The summary of the rows, which must not depend on the observed side or on how the bytes are split.
 std::string replay_http(const std::vector<Transfer>& transfers) {
-    TrackerRig rig({.redact = false});
+    TrackerRig rig({.detail = capture::Detail::values, .redact = false});
     std::optional<std::string> first;
     size_t longest = 1;
     for (const Transfer& transfer : transfers)
@@ -178,7 +178,7 @@ TEST_CASE("captured HTTP/1: a gap that hides the framing does not shift later pa
 
 TEST_CASE("captured HTTP/1: lost events never pair a request with another's response") {
     for (size_t lost = 0; lost < 8; ++lost) {
-        TrackerRig rig({.redact = false});
+        TrackerRig rig({.detail = capture::Detail::values, .redact = false});
         rig.signal(capture::SocketEvent::Kind::open);
         for (size_t i = 0; i < 12; ++i) {
             const std::string name = "/" + std::to_string(i / 2);
@@ -209,7 +209,7 @@ TEST_CASE("captured HTTP/1: the response to a TCP health check is not a discarde
 }
 
 TEST_CASE("captured HTTP/1: a pipeline beyond the memory limit discards requests and stays in step") {
-    TrackerRig rig({.redact = false});
+    TrackerRig rig({.detail = capture::Detail::values, .redact = false});
     for (int i = 0; i < 4000; ++i)
         rig.play(http_get("/" + std::to_string(i)));
     CHECK(rig.tracker.stats().memory_bytes < capture::PARSER_BYTES_MAX);
@@ -226,7 +226,7 @@ TEST_CASE("captured HTTP/1: a pipeline beyond the memory limit discards requests
 
 TEST_CASE("captured HTTP/1: the beginning of a compressed body is decoded and redacted") {
     const std::string text = R"({"password":"hunter2","padding":")" + std::string(4 << 20, 'a');
-    TrackerRig rig({.body_bytes_max = 40});
+    TrackerRig rig({.detail = capture::Detail::values, .body_bytes_max = 40});
     rig.play_all({http_get("/a"), http_ok(codec::compress(codec::Coding::gzip, text), "Content-Encoding: gzip\r\n"),
                   http_get("/b"), http_ok("\x1b\x03", "Content-Encoding: br\r\n"), http_get("/c"),
                   http_ok("not gzip", "Content-Encoding: gzip\r\n")});
@@ -235,7 +235,7 @@ TEST_CASE("captured HTTP/1: the beginning of a compressed body is decoded and re
 }
 
 TEST_CASE("captured HTTP/1: a long pipeline loses headers before it loses requests") {
-    TrackerRig rig({.redact = false});
+    TrackerRig rig({.detail = capture::Detail::values, .redact = false});
     for (int i = 0; i < 500; ++i)
         rig.play(http_get("/a", "X: " + std::string(1000, 'x') + "\r\nY: " + std::string(1000, 'y') + "\r\n"));
     for (int i = 0; i < 500; ++i)

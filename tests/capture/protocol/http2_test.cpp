@@ -166,7 +166,7 @@ TEST_CASE("captured HTTP/2: a reset with NO_ERROR at the gRPC deadline is a canc
 }
 
 TEST_CASE("captured HTTP/2: at the memory limit, headers and bodies are dropped before streams") {
-    TrackerRig rig({.redact = false});
+    TrackerRig rig({.detail = capture::Detail::values, .redact = false});
     const auto run = [&](uint32_t streams) {
         rig.next_socket();
         for (uint32_t id = 1; id < 2 * streams; id += 2)

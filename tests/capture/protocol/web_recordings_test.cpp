@@ -85,7 +85,7 @@ TEST_CASE("recorded traffic: gRPC calls are counted when capture begins after th
 TEST_CASE("recorded traffic: no column holds a credential") {
     for (const char* name : {"curl_http", "curl_http2", "go_http", "go_http2", "python_grpc"}) {
         for (const bool redact : {true, false}) {
-            TrackerRig rig({.redact = redact});
+            TrackerRig rig({.detail = capture::Detail::values, .redact = redact});
             rig.play_all(web_recording(name));
             const std::string text =
                 rig.take_text({"req_headers", "req_path", "req_body", "resp_headers", "resp_body"}) +
@@ -178,7 +178,7 @@ TEST_CASE("DNS notifications, updates and extended response codes have their row
 
 TEST_CASE("recorded traffic: the peers of a busy DNS server do not evict a slow request") {
     const std::vector<Transfer> dig = web_recording("dig_udp");
-    TrackerRig rig({.buffer_bytes_max = 1 << 20});
+    TrackerRig rig({.detail = capture::Detail::values, .buffer_bytes_max = 1 << 20});
     rig.side = capture::Sender::server;
     const capture::SocketEvent slow = rig.socket;
     rig.play(tests::from_client("GET /slow HTTP/1.1\r\n\r\n"));
