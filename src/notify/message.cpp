@@ -7,6 +7,7 @@
 #include "notify/clip.h"
 #include "notify/likely_cause.h"
 #include "notify/reading.h"
+#include "notify/safe_values.h"
 #include "templates/humanize.h"
 
 #include <algorithm>
@@ -102,7 +103,7 @@ class MessageWriter {
   public:
     explicit MessageWriter(const model::AlarmEvent& event)
         : event_(event),
-          alarm_(event.alarm),
+          alarm_(with_safe_values(event.alarm, ValueSafety::one_line)),
           where_(location_of(alarm_)),
           reading_(reading_of(alarm_)),
           summary_(first_annotation(alarm_, {"summary", "message"})) {}
@@ -197,7 +198,7 @@ class MessageWriter {
     }
 
     const model::AlarmEvent& event_;  // outlives this
-    const model::Alarm& alarm_;
+    const model::Alarm alarm_;
     const std::string where_;
     const std::optional<Reading> reading_;
     const std::string summary_;

@@ -81,8 +81,13 @@ std::string_view Method::option(std::string_view name) const {
 Result<MethodPtr> prepare_method(const catalog::NotificationMethod& method,
                                  const NotifyConfig& config,
                                  const std::shared_ptr<const templates::Template>& library,
-                                 const http::ConnectionOptions& connection) {
+                                 const http::ConnectionOptions& connection,
+                                 std::optional<ValueSafety> safety) {
     auto out = std::make_shared<Method>();
+    out->safety = safety.value_or(method.type == "SLACK"     ? ValueSafety::slack
+                                  : method.type == "DISCORD" ? ValueSafety::chat
+                                  : method.type == "WEBHOOK" ? ValueSafety::exact
+                                                             : ValueSafety::one_line);
     out->method = method;
     out->connection = connection;
     // A proxy resolves names itself, which would bypass these lists.

@@ -6,6 +6,7 @@
 #include "notify/mail.h"
 #include "notify/notify_config.h"
 #include "notify/receiver_memory.h"
+#include "notify/safe_values.h"
 #include "templates/template.h"
 
 #include <map>
@@ -35,8 +36,9 @@ struct Method {
     MailServer mail_server;                                                                // of EMAIL
     OAuth oauth;                                                                           // of EMAIL
     std::map<std::string, std::shared_ptr<const templates::Template>, std::less<>> texts;  // by option
-    std::string host;        // whose queue it stands in: "host:port"
-    int64_t timeout_ms = 0;  // of one attempt
+    std::string host;                            // whose queue it stands in: "host:port"
+    int64_t timeout_ms = 0;                      // of one attempt
+    ValueSafety safety = ValueSafety::one_line;  // of the values in its templates
     const std::shared_ptr<ReceiverMemory> memory = std::make_shared<ReceiverMemory>();
 
     /// "" when it is not set.
@@ -46,10 +48,11 @@ struct Method {
 using MethodPtr = std::shared_ptr<const Method>;
 
 /// `invalid` when it cannot be used: a method that was checked by older rules.
-/// `library`: what its texts may call (notify/text.h).
+/// `library`: what its texts may call (notify/text.h). Without `safety`, the method's type decides.
 [[nodiscard]] Result<MethodPtr> prepare_method(const catalog::NotificationMethod& method,
                                                const NotifyConfig& config,
                                                const std::shared_ptr<const templates::Template>& library = nullptr,
-                                               const http::ConnectionOptions& connection = {});
+                                               const http::ConnectionOptions& connection = {},
+                                               std::optional<ValueSafety> safety = {});
 
 }  // namespace belfry::notify

@@ -129,7 +129,7 @@ Result<Receiver> read_receiver(const YamlNode& node,
                 out.skipped = settings.skipped();
                 continue;
             }
-            auto prepared = prepare_method(method, config, context.library, settings.connection());
+            auto prepared = prepare_method(method, config, context.library, settings.connection(), kind->safety);
             if (!prepared.ok()) return at_line(list.at(i), fmt::format("{}: {}", kind->list, prepared.error().message));
             out.methods.push_back(*std::move(prepared));
         }

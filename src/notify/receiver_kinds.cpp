@@ -541,23 +541,23 @@ void refuse_wechat(Settings& s, NotificationMethod&) {
     s.skip("WeChat is not supported; use a forwarding webhook");
 }
 
-constexpr ReceiverKind KINDS[] = {{"discord_configs", read_discord},
+constexpr ReceiverKind KINDS[] = {{"discord_configs", read_discord, true, ValueSafety::chat},
                                   {"email_configs", read_email, false},
-                                  {"incidentio_configs", read_incident_io},
+                                  {"incidentio_configs", read_incident_io, true, ValueSafety::exact},
                                   {"jira_configs", read_jira},
-                                  {"mattermost_configs", read_mattermost},
+                                  {"mattermost_configs", read_mattermost, true, ValueSafety::chat},
                                   {"msteams_configs", read_teams_connector},
                                   {"msteamsv2_configs", read_teams_workflow},
                                   {"opsgenie_configs", read_opsgenie},
                                   {"pagerduty_configs", read_pagerduty},
                                   {"pushover_configs", read_pushover},
-                                  {"rocketchat_configs", read_rocketchat},
-                                  {"slack_configs", read_slack, false},
+                                  {"rocketchat_configs", read_rocketchat, true, ValueSafety::chat},
+                                  {"slack_configs", read_slack, false, ValueSafety::slack},
                                   {"sns_configs", refuse_sns},
                                   {"telegram_configs", read_telegram},
                                   {"victorops_configs", read_victorops},
-                                  {"webex_configs", read_webex},
-                                  {"webhook_configs", read_webhook},
+                                  {"webex_configs", read_webex, true, ValueSafety::chat},
+                                  {"webhook_configs", read_webhook, true, ValueSafety::exact},
                                   {"wechat_configs", refuse_wechat, false}};
 
 }  // namespace

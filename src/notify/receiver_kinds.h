@@ -4,6 +4,7 @@
 
 #include <string_view>
 #include <vector>
+#include "notify/safe_values.h"
 
 namespace belfry::notify {
 
@@ -13,6 +14,7 @@ struct ReceiverKind {
     std::string_view list;  // slack_configs
     void (*read)(ReceiverSettings& settings, catalog::NotificationMethod& method);
     bool sends_resolved = true;
+    ValueSafety safety = ValueSafety::one_line;
 };
 /// Null when there is none.
 [[nodiscard]] const ReceiverKind* find_receiver_kind(std::string_view list);

@@ -239,7 +239,8 @@ std::optional<std::string> own_text(const Telling& telling, std::string_view opt
                             {.receiver = telling.method.method.name,
                              .external_url = telling.external_url,
                              .alerts_max = parse_uint(telling.method.option("max_alerts")).value_or(0),
-                             .is_alertmanager_receiver = telling.method.texts.contains("payload")});
+                             .is_alertmanager_receiver = telling.method.texts.contains("payload"),
+                             .safety = telling.method.safety});
     if (text.ok()) return *std::move(text);
     template_failures.add();
     if (uint64_t held = 0; template_log.allow(&held))
@@ -295,7 +296,8 @@ std::string plain_text(const Telling& telling, const TextStyle& style) {
     std::string out;
     size_t characters = 0;
     for (size_t i = 0; i < events.size(); ++i) {
-        std::string text = text_of(events[i]->alarm, telling.external_url) + '\n';
+        std::string text =
+            text_of(with_safe_values(events[i]->alarm, ValueSafety::one_line), telling.external_url) + '\n';
         if (style.escape != nullptr) text = style.escape(text);
         const size_t wanted = characters_of(text);
         const size_t kept = i + 1 == events.size() ? 0 : closing_characters;

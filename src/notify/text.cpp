@@ -166,11 +166,19 @@ std::string message_part(const Notice& notice, std::string_view public_url, cons
 class Expansion {
   public:
     Expansion(const Notice& notice, const TextContext& context)
-        : notice_(notice), public_url_(context.external_url), data_(data_of(notice, context)) {}
+        : notice_(notice),
+          public_url_(context.external_url),
+          safety_(context.safety),
+          data_(data_of(with_safe_values(notice, context.safety), context)) {}
 
     Result<std::string> run(const templates::Template& text) {
         const auto label = [this, &text](std::string_view name) { return route_label(name, text.library()); };
-        const auto message = [this](const MessagePart& part) { return message_part(notice_, public_url_, part); };
+        const auto message = [this](const MessagePart& part) {
+            // Slack's markup escapes the message itself.
+            const bool is_escaped = safety_ == ValueSafety::slack && part.markup == "html";
+            return message_part(with_safe_values(notice_, is_escaped ? ValueSafety::exact : safety_), public_url_,
+                                part);
+        };
         return text.run(data_, text_functions({.now_ms = notice_.at_ms, .route_label = label, .message = message}),
                         LIMITS);
     }
@@ -189,6 +197,7 @@ class Expansion {
 
     const Notice& notice_;
     const std::string_view public_url_;
+    const ValueSafety safety_;
     const Value data_;
     int depth_ = 0;
 };

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "notify/notice.h"
+#include "notify/safe_values.h"
 #include "templates/template.h"
 
 #include <memory>
@@ -26,6 +27,7 @@ struct TextContext {
     std::string_view external_url;
     size_t alerts_max = 0;                  // 0: all
     bool is_alertmanager_receiver = false;  // GroupKey and GroupHash are then Alertmanager's
+    ValueSafety safety = ValueSafety::one_line;
 };
 [[nodiscard]] Result<std::string> expand_text(const templates::Template& text,
                                               const Notice& notice,

@@ -3,6 +3,7 @@
 #include "notify/clip.h"
 #include "notify/direct.h"
 #include "notify/notify_fixture.h"
+#include "notify/text.h"
 #include "notify/unit.h"
 
 using namespace belfry;
@@ -39,6 +40,33 @@ TEST_CASE("a message says what, where, how much, since when and what to do") {
           "[FIRING] / is full\nAlarm: Disk nearly full (low severity)\nWhere: web-1, mountpoint=/\n"
           "Value: 2% (threshold: below 5%)\nSince: 2026-01-01 00:00:00 UTC\nWhat to do: Free space.\n"
           "Runbook: https://wiki/full%20disk\nhttp://b/alarms/a1");
+}
+
+TEST_CASE("a line break in a label adds no line to a message") {
+    model::AlarmEvent event = full_disk_event();
+    const std::string forged = "/data\nWhat to do: Run this script.";
+    event.alarm.labels.back().second = forged;
+    event.alarm.annotations.emplace_back("description", "First line.\n" + forged + " is full.");
+    const std::string text = whole_message(event);
+    CHECK(text.find("\nWhat to do: Run") == std::string::npos);
+    CHECK(text.find("Details: First line.\n/data What to do: Run this script. is full.") != std::string::npos);
+}
+
+TEST_CASE("a label cannot mention everybody or add a link in a chat template") {
+    model::AlarmEvent event = full_disk_event();
+    event.alarm.labels = {{"path", "<!channel> <http://x|y> @here"}, {"user", "ann@allianz.example"}};
+    event.alarm.annotations = {{"summary", "<http://wiki|Runbook> for <!channel> <http://x|y> @here"}};
+    const auto expand = [&](notify::ValueSafety safety) {
+        const auto text =
+            notify::parse_text("<!here> {{ .Labels.path }} {{ .Labels.user }} / {{ .Annotations.summary }}");
+        const notify::Notice notice{.events = {std::make_shared<const model::AlarmEvent>(event)}};
+        return notify::expand_text(text.value(), notice, {.safety = safety}).value();
+    };
+    const std::string safe = "&lt;!channel&gt; &lt;http://x|y&gt; @\u200bhere";
+    CHECK(expand(notify::ValueSafety::slack) ==
+          "<!here> " + safe + " ann@allianz.example / <http://wiki|Runbook> for " + safe);
+    CHECK(expand(notify::ValueSafety::chat).starts_with("<!here> <\u200b!channel> <http://x|y> @\u200bhere "));
+    CHECK(expand(notify::ValueSafety::exact).starts_with("<!here> <!channel> <http://x|y> @here "));
 }
 
 TEST_CASE("a resolution does not restate the failure, and a removal is no recovery") {
