@@ -5,6 +5,7 @@
 #include "catalog/account.h"
 #include "catalog/invitation.h"
 #include "catalog/key_permissions.h"
+#include "fleet/registry.h"
 #include "http/roles.h"
 #include "resource/service.h"
 
@@ -92,7 +93,7 @@ JsonView parse_stored(const catalog::Document* document) {
     return json.ok() ? *json : JsonView();
 }
 
-/// Documents that grant access and are not resources. `saved` is null for a removal.
+/// Documents that grant access or register an agent, and are not resources. `saved` is null for a removal.
 std::vector<Entry> access_entries(const catalog::Snapshot& snapshot,
                                   const catalog::RemoveDocument& key,
                                   const catalog::Document* saved) {
@@ -102,6 +103,10 @@ std::vector<Entry> access_entries(const catalog::Snapshot& snapshot,
     const catalog::Document* const document = saved != nullptr ? saved : stored;
     if (document == nullptr) return {};
     if (key.kind == catalog::ACCOUNT) return account_entries(document->name, parse_stored(stored), parse_stored(saved));
+    if (key.kind == fleet::RegisteredAgent::KIND && saved == nullptr)
+        return {{.tenants = {document->tenant},
+                 .action = "retire",
+                 .target = "agent " + parse_stored(stored).string_or("name", key.id)}};
     if (key.kind != catalog::CREDENTIAL && key.kind != catalog::INVITATION && key.kind != "key_permissions") return {};
     Entry entry = compare_fields(parse_stored(stored), parse_stored(saved),
                                  {"name", "note", "role", "roles", "permissions", "expires_ms"});

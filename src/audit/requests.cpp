@@ -97,7 +97,7 @@ http::Handler audited_handler(const http::Route& route, Log& log) {
         const bool is_empty_apply = action.auditing == http::Auditing::catalog_changes && context.changes == 0;
         if (is_recorded && may_have_effect && context.entry_bytes == 0 && !is_empty_apply) {
             const std::string detail = deletes ? fmt::format("status {}: {}", response.status, deleted_range(request))
-                                               : parameter_text(request, parameters);
+                                               : context.detail + parameter_text(request, parameters);
             record_changes(log, request, action, {detail});
         }
         return response;

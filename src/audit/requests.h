@@ -17,6 +17,7 @@ struct RequestContext {
     size_t changes = 0;      // to the catalog
     size_t entry_bytes = 0;  // of their audit entries
     // Set by handlers.
+    std::string detail = {};                      // names what the path identifies only by its ID
     bool creates_editor_key = false;              // stored as a read key, with its permissions in a later change
     std::set<std::string> captured_sources = {};  // where a script reads captured values from
 };

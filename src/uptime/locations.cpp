@@ -1,5 +1,7 @@
 #include "uptime/locations.h"
 
+#include "base/url_secrets.h"
+
 namespace belfry::uptime {
 namespace {
 
@@ -11,7 +13,8 @@ std::string_view assignment_problem(const Monitor& monitor, const fleet::Heartbe
     if (agent.monitor_protocol < monitor.required_protocol())
         return "upgrade the agent: its version does not support this monitor's options";
     if (agent.is_write_only) return "the agent needs an API key to receive monitors";
-    if (!agent.is_authenticated && !monitor.request.request_headers().empty())
+    if (!agent.is_authenticated &&
+        (!monitor.request.request_headers().empty() || masked_url(monitor.target) != monitor.target))
         return "to receive this monitor's headers and credentials, the agent needs the API key that it registered "
                "with; after changing its key, retire it once";
     return {};

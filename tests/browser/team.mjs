@@ -61,6 +61,9 @@ async function manageTeam(browser, server) {
   await ann.goto(await inviteAnn(server, { admin, ann }, 'billing', 'viewer'));
   await shows(ann, /already used/);
   const newAlarm = ann.getByRole('link', { name: 'New alarm' });
+  await ann.goto(server.base + '/agents?tenant=billing');
+  await shows(ann, /No agents yet/);
+  assert.doesNotMatch(await text(ann, 'main'), /Add an agent|Sign in/);
   await ann.goto(server.base + '/alarms?tenant=billing');
   await shows(ann, /No alarms yet/);
   assert.equal(await newAlarm.count(), 0, 'a viewer cannot save an alarm');
@@ -68,7 +71,7 @@ async function manageTeam(browser, server) {
   await admin.getByLabel('Role of ann').selectOption('editor');
   await shows(admin, /Role of ann changed/);
   await picture(admin, 'team-members');
-  await ann.reload();
+  await ann.evaluate(() => dispatchEvent(new Event('focus')));
   await newAlarm.first().waitFor();
 
   await ann.goto(server.base + '/settings?tab=account');

@@ -61,6 +61,7 @@ def test_the_generated_command_registers_an_agent_that_can_fall_silent_and_be_re
         call(server, "DELETE", f"{DEFINITIONS}/{covering['id']}", want=204)
         until("the alarm fires", lambda: firing(server, "Agent is silent"), 60)
         check(belfry(server, "agents", "retire", "edge").returncode == 0 and not agents(server), "not retired")
+        check(call(server, "GET", "/api/v1/belfry/audit?q=retire+edge")["entries"], "the audit log lacks its name")
         until("the alarm resolves", lambda: not firing(server, "Agent is silent"), 60)
 
 

@@ -73,8 +73,63 @@ def test_a_tenant_admin_manages_only_the_members_and_keys_of_the_tenant():
         own = call(server, ann, "POST", "keys", {"name": "k", "scope": "read"})
         check([key["id"] for key in call(server, ann, "GET", "keys")["keys"]] == [own["id"]], "only the own key")
 
-        changed = call(server, server.admin(), "PUT", "users/eve", {"project": "billing", "role": "veiwer"})
+        for tenant, role in (("billing", "admim"), ("billing", "nova-user"), ("shop", "Veiwer")):
+            call(server, server.admin(), "PUT", "users/eve", {"project": tenant, "role": role}, 400)
+        changed = call(server, server.admin(), "PUT", "users/eve", {"project": "shop", "role": "nova-user"})
         check("grant no access" in changed["warnings"][0], changed)
+
+
+def key_of(server, who, scope, **more):
+    made = call(server, who, "POST", "keys", {"name": scope, "scope": scope, **more})
+    return made["id"], {"Authorization": "Bearer " + made["key"]}
+
+
+def test_access_ends_with_the_user_or_key_that_granted_it():
+    def grants(who):
+        link = lambda: {"token": call(server, who, "POST", "login_links", {})["token"]}
+        invitation = {"token": call(server, who, "POST", "invitations", {"role": "viewer"})["token"]}
+        credentials = [key_of(server, who, "admin")[1], key_of(server, who, "read", permissions=["editor"])[1]]
+        return [*credentials, session_from(server, "POST", "login", link())], link(), invitation
+
+    def check_ended(credentials, link, invitation):
+        for who in credentials:
+            check(server.request("GET", API + "keys", headers=who)[0] in (401, 403), f"{who} still manages keys")
+        call(server, credentials[1], "GET", "dashboards", expect=401)
+        call(server, {}, "POST", "invitations/inspect", invitation, 404)
+        status, body, _ = server.request("POST", API + "login", json.dumps(link))
+        check(status == 401 or json.loads(body)["role"] == "read", body)
+
+    endings = {
+        "ann": ("DELETE", None),
+        "bob": ("PUT", {"enabled": False}),
+        "eve": ("PUT", {"project": "default", "role": "viewer"}),
+    }
+    with Server(env=FAST) as server:
+        for name, (method, body) in endings.items():
+            user = add_user(server, name, default="admin")
+            first_id, first = key_of(server, user, "admin")
+            second = key_of(server, first, "admin")[1]
+            of_first = grants(first)
+            call(server, second, "DELETE", "keys/" + first_id)  # a rotation
+            check_ended(*of_first)
+            granted, agent = [grants(user), grants(second)], key_of(server, user, "ingest")[1]
+            check(audit(server, category="login", user=name, q="link"), "a link's sign-in names its creator")
+            call(server, server.admin(), method, "users/" + name, body)
+            call(server, second, "GET", "keys", expect=401)
+            for one in granted:
+                check_ended(*one)
+            check(server.request("POST", "/api/v1/import/prometheus", "up 1\n", agent)[0] == 204, "an ingest key")
+
+
+def test_a_removed_member_stays_signed_out_and_is_audited_as_denied():
+    with Server(env=FAST) as server:
+        ann = add_user(server, "ann", default="editor")
+        call(server, server.admin(), "DELETE", "members/ann")
+        call(server, {}, "POST", "login", {"user": "ann", "password": PASSWORD}, 401)
+        call(server, server.admin(), "PUT", "users/ann", {"project": "default", "role": "editor"})
+        check(not call(server, ann, "GET", "session")["authenticated"], "the old session has returned")
+        wait("the denial", lambda: audit(server, category="denial", q="no role"))
+        check(len(audit(server, category="login", user="ann")) == 1, audit(server, category="login"))
 
 
 def test_an_invitation_works_once_and_needs_the_password_of_an_existing_account():

@@ -13,7 +13,7 @@ inline resource::Kind pager_kind() {
     resource::Kind kind{.name = "pager", .help = "A pager.", .write = "alarms.write"};
     kind.fields = {
         {.name = "url", .help = "Its gateway.", .required = true},
-        {.name = "pin", .help = "Its credential.", .secret = true, .sent_to = "url"},
+        {.name = "pin", .help = "Its credential.", .secret = true, .sent_to = {"url"}},
         {.name = "repeat_ms", .type = Type::duration, .help = "The repeat interval.", .fallback = "60000", .min = 1000},
         {.name = "teams", .type = Type::strings, .help = "Who carries it.", .reference = "team", .stores_id = true},
     };

@@ -1,6 +1,13 @@
 import { computed } from '@preact/signals';
 import { render } from 'preact';
-import { loadSession, login, providerError, readProviderError, session } from './api/session.ts';
+import {
+  loadSession,
+  login,
+  providerError,
+  readProviderError,
+  refreshActions,
+  session,
+} from './api/session.ts';
 import { holdRequestsUntil, isAbort, messageOf, needLogin, ApiError } from './api/http.ts';
 import { later } from './parts/later.tsx';
 import { App } from './shell/app.tsx';
@@ -8,14 +15,14 @@ import { floating } from './state/floating.ts';
 import { startKeyboard } from './state/keyboard.ts';
 import { startFrame } from './state/live.ts';
 import { toast } from './state/toast.ts';
-import { param } from './state/url.ts';
+import { page, param } from './state/url.ts';
 
 // The login link's token is in the fragment, which no server and no Referer ever sees; it leaves the URL before anything else happens.
 const token = /^#t=(.+)$/.exec(location.hash)?.[1];
 const invitation = /^#invite=([a-z0-9]+)/.exec(location.hash)?.[1];
 if (token || invitation) history.replaceState(null, '', location.pathname + location.search);
-// Pasting an invitation link into an open tab changes only the fragment.
-addEventListener('hashchange', () => location.hash.startsWith('#invite=') && location.reload());
+// Pasting a link into an open tab changes only the fragment.
+addEventListener('hashchange', () => /^#(t|invite)=/.test(location.hash) && location.reload());
 const InvitationDialog = later(() => import('./shell/invitation.tsx'));
 
 async function start(): Promise<void> {
@@ -45,6 +52,9 @@ async function start(): Promise<void> {
 computed(() => param('tenant')).subscribe(() => {
   if (session.peek()) loadSession().catch(() => undefined);
 });
+// An administrator can change the user's role at any time.
+computed(() => page.value?.path).subscribe(refreshActions);
+addEventListener('focus', refreshActions);
 const started = start();
 holdRequestsUntil(started);
 startKeyboard();

@@ -126,6 +126,14 @@ bool Authenticator::has_replicated_credential(const http::Request& request) cons
     return !session_secret(request).empty();
 }
 
+bool Authenticator::is_author_valid(std::string_view author) const {
+    constexpr std::string_view PREFIX = "key:";
+    if (!author.starts_with(PREFIX) || author.ends_with("-file")) return true;
+    const auto snapshot = catalog_.snapshot();
+    const auto key = snapshot->keys.find(author.substr(PREFIX.size()));
+    return key != snapshot->keys.end() && key->second.expires_ms.value_or(INT64_MAX) > clock_.now_ms();
+}
+
 bool Authenticator::describe_session(const catalog::Session& session,
                                      std::string_view wanted_project,
                                      http::Identity& identity) const {
@@ -140,6 +148,7 @@ bool Authenticator::describe_session(const catalog::Session& session,
             !identities_->describe_session(user, session.created_ms, wanted_project, identity))
             return false;
     } else {
+        if (!is_author_valid(session.user)) return false;
         identity.role = http::Role::admin;
         identity.user = session.user;
     }

@@ -22,7 +22,7 @@ namespace belfry::api {
 ///  - The local key (LocalAccess) works from this machine only.
 ///  - X-Auth-Token holds a token of the identity API (api/identity) or a key; its project is the tenant.
 ///  - A session that began with a name and password has the roles which its account has now, in the project of
-///  X-Scope-OrgID when it is in it; one of a login link may do everything.
+///  X-Scope-OrgID when it is in it; one of a login link stands for the link's creator.
 ///  - A request that a proxy has forwarded does not come from this machine, wherever the proxy runs.
 class Authenticator final : public http::Authenticator {
   public:
@@ -58,7 +58,9 @@ class Authenticator final : public http::Authenticator {
     [[nodiscard]] bool describe_session(const catalog::Session& session,
                                         std::string_view wanted_project,
                                         http::Identity& identity) const;
-    /// How the sessions of accounts ("account:NAME/ID") are told from those of login links, whose user is "admin".
+    /// False for "key:ID" once that key is revoked or has expired.
+    [[nodiscard]] bool is_author_valid(std::string_view author) const;
+    /// How the sessions of accounts ("account:NAME/ID") are told from those of keys' login links ("key:ID" or "admin").
     static constexpr std::string_view ACCOUNT_SESSION = "account:";
     /// The secret of the request's session cookie; "" without.
     [[nodiscard]] std::string_view session_secret(const http::Request& request) const;

@@ -12,7 +12,7 @@
 namespace belfry::api {
 namespace {
 
-constexpr const char* ADMIN = "admin";  // whom a login link stands for
+constexpr const char* ADMIN = "admin";  // whom a login link of the data directory's key stands for
 constexpr size_t USER_AGENT_BYTES_MAX = 200;
 
 std::string_view text(http::Role role) {
@@ -114,16 +114,21 @@ Result<http::Response> begin_session(const BelfryParts& parts, const http::Reque
     const std::string user = body.string_or("user", "");
     if (user.empty() || auth.identities() == nullptr) {
         const auto secret = auth.sessions().login(body.string_or("token", ""), session_client(request));
-        audit_login(auth.identities(), {.via = "link",
-                                        .address = request.remote_address,
-                                        .user = ADMIN,
-                                        .failure = secret.ok() ? "" : secret.error().message});
-        if (!secret.ok()) return secret.error();
+        const auto session = auth.sessions().find(secret.ok() ? *secret : "");
+        http::Identity creator;
+        std::string failure = secret.ok() ? "" : secret.error().message;
+        if (secret.ok() && (!session || !auth.describe_session(*session, "", creator))) {
+            auth.sessions().logout(*secret);
+            failure = "the creator of this login link no longer has access";
+        }
+        audit_login(auth.identities(),
+                    {.via = "link", .address = request.remote_address, .user = creator.user, .failure = failure});
+        if (!failure.empty()) return Error(secret.ok() ? Code::not_found : secret.error().code, failure);
         return new_session_response(auth, request, *secret, cookie_age_ms);
     }
     NamedThing named;
     named.name = user;
-    const auto account = auth.identities()->log_in(named, body.string_or("password", ""), request.remote_address);
+    const auto account = auth.identities()->log_in(named, body.string_or("password", ""), request.remote_address, true);
     if (account.ok()) return sign_in_account(auth, request, **account, cookie_age_ms);
     if (account.error().code != Code::invalid) return account.error();
     return make_error(Code::not_found, "unknown user or wrong password");
@@ -159,12 +164,27 @@ http::Response logout(const BelfryParts& parts, const http::Request& request) {
     return response;
 }
 
+std::string session_user_of(const catalog::Account& account) {
+    return fmt::format("{}{}/{}", Authenticator::ACCOUNT_SESSION, account.name, account.id);
+}
+
+/// A link signs in as its creator, so that its session ends with the creator's access.
+std::string link_user_of(Authenticator& auth, const http::Request& request) {
+    const http::Identity& identity = request.identity;
+    const std::string_view token = request.header("x-auth-token");
+    const bool is_external = !token.empty() && !token.starts_with(TokenKey::PREFIX);
+    if (!identity.roles.empty() && !is_external && auth.identities() != nullptr)
+        if (const auto account = auth.identities()->accounts().index()->find("", identity.user))
+            return session_user_of(*account);
+    return identity.user.empty() || identity.user == "local" ? ADMIN : identity.user;
+}
+
 /// For `belfry open`.
-http::Response make_login_link(const BelfryParts& parts, const http::Request&) {
+http::Response make_login_link(const BelfryParts& parts, const http::Request& request) {
     JsonWriter json;
     json.begin_object();
     if (!parts.authenticator.off()) {
-        auto token = parts.authenticator.sessions().make_login_token(ADMIN);
+        auto token = parts.authenticator.sessions().make_login_token(link_user_of(parts.authenticator, request));
         if (!token.ok()) return http::error_response(token.error());
         json.field("token", *token).field("expires_ms", parts.clock.now_ms() + parts.catalog.config().login_token_ms);
     }
@@ -184,8 +204,7 @@ Result<http::Response> sign_in_account(Authenticator& auth,
                                        const http::Request& request,
                                        const catalog::Account& account,
                                        int64_t cookie_age_ms) {
-    const std::string user = fmt::format("{}{}/{}", Authenticator::ACCOUNT_SESSION, account.name, account.id);
-    const std::string secret = TRY(auth.sessions().begin(user, session_client(request)));
+    const std::string secret = TRY(auth.sessions().begin(session_user_of(account), session_client(request)));
     return new_session_response(auth, request, secret, cookie_age_ms);
 }
 

@@ -17,10 +17,7 @@ Result<catalog::Document> write_account(Accounts& accounts,
                                         std::string_view by,
                                         std::optional<int64_t> revision) {
     resource::Kind kind = account_kind(accounts);
-    kind.build = [&account](resource::Draft& draft) {
-        stage_account(account, draft);
-        return Status();
-    };
+    kind.build = [&](resource::Draft& draft) { return stage_account(accounts, account, draft); };
     resource::SaveRequest request{.revision = revision};
     request.author.user = by;
     if (revision || accounts.index()->by_id.contains(account.id)) request.id = account.id;

@@ -40,7 +40,10 @@ struct AccountState {
 /// The accounts of the catalog and their changes. Any thread.
 class Accounts {
   public:
-    Accounts(catalog::Catalog& catalog, catalog::Changes& changes) : catalog_(catalog), changes_(changes) {}
+    Accounts(catalog::Catalog& catalog, catalog::Changes& changes, std::vector<std::string> admin_roles = {"admin"})
+        : catalog_(catalog), changes_(changes), admin_roles_(std::move(admin_roles)) {}
+
+    [[nodiscard]] const std::vector<std::string>& admin_roles() const { return admin_roles_; }
 
     /// The newest state; made anew only when an account or credential changed.
     [[nodiscard]] std::shared_ptr<const AccountIndex> index() const;
@@ -51,7 +54,7 @@ class Accounts {
     [[nodiscard]] Status save(const catalog::Account& account, std::string_view by);
     /// Saves a modified copy of an account. `conflict` if another request has changed or removed it since.
     [[nodiscard]] Status update(const catalog::Account& account, std::string_view by);
-    /// With its application credentials.
+    /// See `revocations_of` for what ends with it.
     [[nodiscard]] Status remove(std::string_view name, std::string_view by);
     [[nodiscard]] Status save(const catalog::Credential& credential, std::string_view by);
     [[nodiscard]] Status remove_credential(std::string_view id, std::string_view by);
@@ -65,8 +68,9 @@ class Accounts {
     [[nodiscard]] std::shared_ptr<const catalog::Snapshot> snapshot() const { return catalog_.snapshot(); }
 
   private:
-    catalog::Catalog& catalog_;                                                 // outlives this
-    catalog::Changes& changes_;                                                 // outlives this
+    catalog::Catalog& catalog_;  // outlives this
+    catalog::Changes& changes_;  // outlives this
+    const std::vector<std::string> admin_roles_;
     mutable std::mutex mutex_;                                                  // guards what follows
     mutable std::shared_ptr<const catalog::Documents> accounts_, credentials_;  // that index_ was made of
     mutable std::shared_ptr<const AccountIndex> index_;

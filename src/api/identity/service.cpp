@@ -82,7 +82,8 @@ Status IdentityService::check_new_password(std::string_view password) const {
 
 Result<std::shared_ptr<const Account>> IdentityService::log_in(const NamedThing& user,
                                                                std::string_view password,
-                                                               std::string_view address) {
+                                                               std::string_view address,
+                                                               bool needs_role) {
     const std::string_view name = user.id.empty() ? user.name : user.id;
     if (auto allowed = limit_.begin(name, address); !allowed.ok()) {
         identity_logins_total.at({"password", "limited"}).add();
@@ -93,6 +94,13 @@ Result<std::shared_ptr<const Account>> IdentityService::log_in(const NamedThing&
     auto account = named;
     if (account && (!account->enabled || !account->issuer.empty() || !is_our_domain(user))) account = nullptr;
     const bool right = TRY(fits(password, account ? &account->password : nullptr));
+    if (right && needs_role && account->projects.empty()) {
+        identity_logins_total.at({"password", "refused"}).add();
+        audit_login(
+            this,
+            {.via = "password", .address = address, .account = account.get(), .failure = "no role in any tenant"});
+        return make_error(Code::not_found, "this user has no role in any tenant");
+    }
     identity_logins_total.at({"password", right ? "accepted" : "refused"}).add();
     const char* const failure = account ? "wrong password" : "unknown or disabled user";
     audit_login(this, {.via = "password", .address = address, .account = named.get(), .failure = right ? "" : failure});
@@ -246,7 +254,13 @@ Result<IdentityService::Issued> IdentityService::issue(const AuthRequest& reques
         if (proven.credential->expires_ms)
             out.grant.expires_ms = std::min(out.grant.expires_ms, *proven.credential->expires_ms);
     }
-    TRY(scope(request, proven, out.grant));
+    if (Status scoped = scope(request, proven, out.grant); !scoped.ok()) {
+        audit_login(this, {.via = "token",
+                           .address = address,
+                           .account = proven.account.get(),
+                           .failure = "no role in the requested scope"});
+        return scoped.error();
+    }
     out.token = parts_.key.make(out.grant);
     return out;
 }

@@ -44,10 +44,11 @@ class IdentityService {
     };
     /// A token for who proves himself as `request` says.
     [[nodiscard]] Result<Issued> issue(const AuthRequest& request, std::string_view address);
-    /// The account of that name, if the password is its.
+    /// The account of that name, if the password is its. With `needs_role`, `not_found` if it belongs to no tenant.
     [[nodiscard]] Result<std::shared_ptr<const catalog::Account>> log_in(const NamedThing& user,
                                                                          std::string_view password,
-                                                                         std::string_view address);
+                                                                         std::string_view address,
+                                                                         bool needs_role = false);
     /// The same in several messages, by which the password is not told.
     class ScramLogin {
       public:

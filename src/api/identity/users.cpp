@@ -1,9 +1,12 @@
 // Users for Belfry's own pages and command line: GET and POST /api/v1/belfry/users, PUT and DELETE .../:name.
+#include "api/identity/revocation.h"
 #include "api/identity/routes.h"
 #include "api/identity/user_kind.h"
 #include "api/request_fields.h"
+#include "base/ascii.h"
 #include "base/json.h"
 #include "base/log.h"
+#include "base/text.h"
 #include "http/permission.h"
 #include "http/route_table.h"
 
@@ -39,7 +42,31 @@ http::Role base_role(const IdentityService& service, const std::vector<std::stri
     return identity.role;
 }
 
-/// Custom roles stay valid, because other services that use the identity API may rely on them.
+/// Custom roles stay valid, because other services that use the identity API may rely on them. But a role that Belfry does not know
+/// must neither resemble one of its own nor replace a user's access.
+Status check_roles(const IdentityService& service, const Account& account, const Account* before) {
+    constexpr size_t TYPO_EDITS_MAX = 2;
+    const std::set<std::string> known = service.roles();
+    for (const auto& [tenant, roles] : account.projects) {
+        const std::vector<std::string> had = before != nullptr && before->projects.contains(tenant)
+                                                 ? before->projects.at(tenant)
+                                                 : std::vector<std::string>();
+        for (const std::string& role : roles) {
+            if (std::ranges::count(had, role) > 0 || base_role(service, {role}) != http::Role::none) continue;
+            for (const std::string& other : known)
+                if (base_role(service, {other}) != http::Role::none &&
+                    edit_distance(lower(role), other) <= TYPO_EDITS_MAX)
+                    return make_error(Code::invalid, "unknown role {}; did you mean {}?", role, other);
+        }
+        if (base_role(service, had) != http::Role::none && base_role(service, roles) == http::Role::none)
+            return make_error(Code::invalid,
+                              "these roles grant no access to tenant {}; add viewer, editor or tenant-admin, or remove "
+                              "the user from the tenant",
+                              tenant);
+    }
+    return {};
+}
+
 http::Response user_answer(const IdentityService& service, const Account& account, const Account* before) {
     Warnings warnings;
     for (const auto& [project, roles] : account.projects) {
@@ -131,6 +158,7 @@ Result<Account> make(const JsonView& body, const http::Request& request, Identit
     if (account.projects.empty())
         return make_error(Code::invalid,
                           "a user needs a project and roles: {{\"project\",\"roles\"}} or {{\"projects\"}}");
+    TRY(check_roles(service, account, nullptr));
     TRY(read_password(body, service, account));
     account.created_ms = account.updated_ms = service.clock().now_ms();
     TRY(service.accounts().save(account, request.identity.user));
@@ -148,10 +176,9 @@ Result<Account> change(const JsonView& body, const http::Request& request, Ident
         return make_error(Code::invalid,
                           "{} uses single sign-on: there is no password, and oidc.roles assigns the roles",
                           account.name);
+    TRY(check_roles(service, account, found.get()));
     if (body.has("password")) TRY(read_password(body, service, account));
     account.updated_ms = service.clock().now_ms();
-    if (found->enabled && !account.enabled)
-        account.password_changed_ms = account.updated_ms;  // logins do not come back
     TRY(service.accounts().save(account, request.identity.user));
     log_info("identity", "user changed", {{"user", account.name}, {"by", request.identity.user}});
     return account;
@@ -220,13 +247,12 @@ Status build_user(IdentityService& service, resource::Draft& draft) {
             .context("roles"));
     if (!account.issuer.empty() && account.projects != before.projects)
         return make_error(Code::invalid, "roles: {} uses single sign-on, so oidc.roles assigns them", account.name);
-    if (before.enabled && !account.enabled) account.password_changed_ms = draft.now_ms;  // ends sessions and tokens
+    TRY(check_roles(service, account, draft.before != nullptr ? &before : nullptr).context("roles"));
     for (const auto& [tenant, roles] : account.projects) {
         if (base_role(service, roles) == http::Role::none)
             draft.warnings.push_back(fmt::format("the roles in tenant {} grant no access", tenant));
     }
-    stage_account(account, draft);
-    return {};
+    return stage_account(service.accounts(), account, draft);
 }
 
 }  // namespace
@@ -239,20 +265,27 @@ resource::Kind account_kind(const Accounts& accounts) {
                         .write = "users.manage",
                         .fixed_tenant = std::string(catalog::ACCOUNTS_TENANT),
                         .avoids_batches = true};
-    kind.remove = [&accounts](resource::Draft& draft) {
-        const auto credentials = accounts.index()->credentials_of(draft.before->id);
-        for (const auto& credential : credentials)
-            draft.related.emplace_back(catalog::RemoveDocument{std::string(catalog::CREDENTIAL), credential->id});
-        return Status();
+    kind.remove = [&accounts](resource::Draft& draft) -> Status {
+        const Account before = TRY(catalog::read_account(*draft.before));
+        draft.related = revocations_of(draft.catalog, before, nullptr, accounts.admin_roles());
+        return {};
     };
     return kind;
 }
 
-void stage_account(const catalog::Account& account, resource::Draft& draft) {
+Status stage_account(const Accounts& accounts, Account account, resource::Draft& draft) {
+    if (draft.before != nullptr) {
+        const Account before = TRY(catalog::read_account(*draft.before));
+        const auto has_access = [](const Account& one) { return one.enabled && !one.projects.empty(); };
+        // Ends the sessions and tokens, so that they do not return with a later role.
+        if (has_access(before) && !has_access(account)) account.password_changed_ms = draft.now_ms;
+        draft.related = revocations_of(draft.catalog, before, &account, accounts.admin_roles());
+    }
     for (const auto& [tenant, roles] : account.projects)
         if (!draft.catalog.tenants.contains(tenant))
             draft.related.emplace_back(catalog::Tenant{tenant, tenant, draft.now_ms});
     draft.document = catalog::to_document(account);
+    return {};
 }
 
 resource::Kind user_kind(IdentityService& service) {

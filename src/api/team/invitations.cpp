@@ -21,7 +21,7 @@ constexpr size_t INVITATION_NOTE_BYTES_MAX = 200;
 /// An invitation also ends when its creator could no longer create it.
 bool is_invitation_valid(const TeamParts& parts, const catalog::Invitation& invitation) {
     if (invitation.expires_ms <= parts.service.clock().now_ms()) return false;
-    if (invitation.creator_id.empty()) return true;
+    if (invitation.creator_id.empty()) return parts.authenticator.is_author_valid(invitation.created_by);
     const auto creator = parts.service.accounts().index()->find(invitation.creator_id, "");
     return creator && creator->enabled && std::ranges::any_of(creator->projects, [&](const auto& membership) {
                http::Identity rights{.user = creator->name, .tenant = membership.first};

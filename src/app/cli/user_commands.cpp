@@ -69,9 +69,27 @@ Outcome user_list_command(const config::CommandLine& line, const Remote& remote)
 }
 
 Outcome user_remove_command(const config::CommandLine& line, const Remote& remote) {
+    const auto before = remote.call("GET", "/api/v1/belfry/keys");
+    if (!before.ok()) return failed(before.error());
     auto answer = remote.call("DELETE", "/api/v1/belfry/users/" + http::percent_encode(line.user_name));
     if (!answer.ok()) return failed(answer.error());
-    return {.out = line.json ? "{}\n" : "Removed user " + line.user_name + " and revoked the user's tokens.\n"};
+    if (line.json) return {.out = "{}\n"};
+    std::string out = "Removed user " + line.user_name + ", with their sessions, tokens and privileged keys.\n";
+    const auto after = remote.call("GET", "/api/v1/belfry/keys");  // fails if the command's own key was among them
+    if (!after.ok()) return {.out = out};
+    std::set<std::string> left;
+    for (size_t i = 0; i < after->get("keys").size(); ++i)
+        left.insert(after->get("keys").at(i).string_or("id", ""));
+    for (size_t i = 0; i < before->get("keys").size(); ++i) {
+        const JsonView key = before->get("keys").at(i);
+        const std::string id = key.string_or("id", "");
+        const std::string title = fmt::format("{} key \"{}\"", key.string_or("scope", ""), key.string_or("name", ""));
+        if (!left.contains(id))
+            out += fmt::format("Revoked the {}.\n", title);
+        else if (key.string_or("created_by", "") == line.user_name)
+            out += fmt::format("Their {} stays valid. To end it: belfry keys revoke {}\n", title, id);
+    }
+    return {.out = out};
 }
 
 Outcome user_passwd_command(const config::CommandLine& line, const Remote& remote, std::FILE* input) {

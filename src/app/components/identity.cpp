@@ -12,7 +12,7 @@ namespace belfry::app {
 
 Status IdentityComponent::open() {
     const config::Config& config = shared_.config;
-    accounts_ = std::make_unique<api::Accounts>(catalog_.catalog(), catalog_.changes());
+    accounts_ = std::make_unique<api::Accounts>(catalog_.catalog(), catalog_.changes(), config.identity.admin_roles);
     if (!config.identity.keystone_url.empty()) keystone_ = TRY(api::Keystone::open(config.identity, shared_.clock));
     TRY(api::check_oidc_config(config.oidc, config.identity));
     if (!config.oidc.issuer.empty()) oidc_ = std::make_shared<api::OidcProvider>(config.oidc, shared_.clock);

@@ -17,6 +17,22 @@ function take(s: Session): Session {
 }
 export const loadSession = async (): Promise<Session> =>
   take(await get<Session>('/api/v1/belfry/session'));
+/** Adopts a change of role. A session that has ended is left to the next request's 401. */
+export function refreshActions(): void {
+  const before = session.peek();
+  if (!signedIn(before)) return;
+  get<Session>('/api/v1/belfry/session').then(
+    (now) => {
+      if (
+        signedIn(now) &&
+        session.peek() === before &&
+        JSON.stringify(now) !== JSON.stringify(before)
+      )
+        take(now);
+    },
+    () => undefined,
+  );
+}
 export const login = async (token: string): Promise<Session> =>
   take((await ask<Session>('/api/v1/belfry/login', { method: 'POST', body: { token } })).body);
 export const loginByName = async (name: string, password: string): Promise<Session> =>
@@ -51,6 +67,8 @@ export function readProviderError(): void {
 }
 /** Whether the server allows this browser the action, such as `dashboards.write`. */
 export const can = (action: string): boolean => session.value?.actions.includes(action) ?? false;
+/** Whether the user's role lacks the action. A visitor still sees such a control, and is asked to sign in. */
+export const isDenied = (action: string): boolean => signedIn(session.value) && !can(action);
 /** The hint for a control that `can` disables. */
 export const deniedHint = (task: string): string =>
   signedIn(session.value) ? `Your role does not allow you to ${task}` : `Sign in to ${task}`;

@@ -1,7 +1,7 @@
 // Agents: the registry of this tenant's agents, with the ones that need attention first.
 import { useMemo, useState } from 'preact/hooks';
 import { getAgents, retireAgent, type Agent } from '../../api/agents.ts';
-import { can } from '../../api/session.ts';
+import { can, isDenied } from '../../api/session.ts';
 import { inert } from '../../lib/logs/line.ts';
 import { fullTime, lasted } from '../../lib/timespec.ts';
 import { plural } from '../../lib/units.ts';
@@ -88,7 +88,7 @@ export default function AgentsPage() {
     agents = useMemo(() => byUrgency(l.data?.agents ?? []), [l.data]),
     filter = param('show') === 'attention' ? 'attention' : '',
     selected = agents.find((a) => a.id === param('sel'));
-  const add = (
+  const add = !isDenied('keys.manage') && (
     <a class="ctl sm primary" href={href('/add', { tab: 'agent' })}>
       <Ico n="add" s />
       Add an agent

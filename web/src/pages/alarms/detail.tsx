@@ -11,7 +11,7 @@ import {
   type AlarmDetail,
 } from '../../api/alarms.ts';
 import { messageOf } from '../../api/http.ts';
-import { can } from '../../api/session.ts';
+import { can, isDenied } from '../../api/session.ts';
 import {
   forText,
   isBurnRate,
@@ -205,7 +205,7 @@ export function Detail({ id, onClose }: { id: string; onClose: () => void }) {
                     href={href(`/alarms/definitions/${encodeURIComponent(d.definition.id)}`)}
                   >
                     <Ico n="settings" s />
-                    Edit definition
+                    {isDenied('alarms.write') ? 'View definition' : 'Edit definition'}
                   </a>
                 )}
                 {d.chart && (

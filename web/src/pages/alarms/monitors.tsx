@@ -1,7 +1,7 @@
 // Anomaly monitors: a query whose usual range is learned. What they find is stored, for charts and alarms.
 import { useState } from 'preact/hooks';
 import { deleteMonitor, listMonitors, type Monitor } from '../../api/definitions.ts';
-import { can } from '../../api/session.ts';
+import { can, isDenied } from '../../api/session.ts';
 import { Ask } from '../../parts/ask.tsx';
 import { Empty, Fault } from '../../parts/empty.tsx';
 import { FormFields, useForm } from '../../parts/field.tsx';
@@ -199,7 +199,7 @@ function Links({ m }: { m: Monitor }) {
             Show alarms
           </a>
           <a class="ctl sm" href={href(`/alarms/definitions/${encodeURIComponent(m.id!)}`)}>
-            Edit
+            {isDenied('alarms.write') ? 'Definition' : 'Edit'}
           </a>
         </>
       ) : (

@@ -1,4 +1,5 @@
 // The condition of an alarm: in words and as text, which are the same thing.
+import { isDenied } from '../../api/session.ts';
 import { useState } from 'preact/hooks';
 import type { AlarmDetail } from '../../api/alarms.ts';
 import type { Definition, Monitor, NoData, Part } from '../../api/definitions.ts';
@@ -171,7 +172,7 @@ export function RingsWhen({ d, monitor }: { d: AlarmDetail; monitor?: Monitor | 
             onPick={setAs}
           />
           <a class="link small" href={href(`/alarms/definitions/${encodeURIComponent(def.id)}`)}>
-            Edit
+            {isDenied('alarms.write') ? 'Definition' : 'Edit'}
           </a>
         </span>
       </header>

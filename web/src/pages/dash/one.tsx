@@ -8,7 +8,7 @@ import {
   type Stored,
 } from '../../api/dashboards.ts';
 import { ApiError, link, messageOf } from '../../api/http.ts';
-import { can, deniedHint } from '../../api/session.ts';
+import { can, deniedHint, isDenied } from '../../api/session.ts';
 import {
   newDashboard,
   newPanel,
@@ -524,9 +524,11 @@ function View({ draft, starter: isStarter }: { draft: Draft; starter: boolean })
                   Imported{missing ? `, ${missing} with differences` : ''}
                 </button>
               )}
-              <button type="button" class="ctl sm" onClick={edit}>
-                {isStarter ? 'Edit a copy' : 'Edit'}
-              </button>
+              {!isDenied('dashboards.write') && (
+                <button type="button" class="ctl sm" onClick={edit}>
+                  {isStarter ? 'Edit a copy' : 'Edit'}
+                </button>
+              )}
               <span class="anchor">
                 <button
                   type="button"

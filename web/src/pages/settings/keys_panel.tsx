@@ -1,7 +1,7 @@
 import { useState } from 'preact/hooks';
 import { createKey, listKeys, revokeKey, type ApiKey, type Scope } from '../../api/keys.ts';
 import { messageOf } from '../../api/http.ts';
-import { can, session } from '../../api/session.ts';
+import { can, deniedHint, isDenied, session } from '../../api/session.ts';
 import { ago, clock } from '../../lib/timespec.ts';
 import { Copyable } from '../../parts/copyable.tsx';
 import { Empty, Fault } from '../../parts/empty.tsx';
@@ -80,7 +80,9 @@ export function KeysPanel({ may }: { may: boolean }) {
         <h2 id="ky">API keys</h2>
         <span class="sub">for remote clients; only key hashes are stored</span>
       </header>
-      {!may ? (
+      {isDenied('keys.manage') ? (
+        <Empty icon="key" title={deniedHint('manage keys')} />
+      ) : !may ? (
         <Empty icon="key" title={session.value ? 'Sign in to manage keys' : 'Not signed in'}>
           Run <code class="mono">belfry open</code> on the server and open the link it prints.
         </Empty>

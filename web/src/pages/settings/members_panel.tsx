@@ -94,8 +94,8 @@ export function MembersPanel() {
             run={() => removeMember(removing).then(reload)}
           >
             <p class="dim">
-              Access ends immediately. API keys that this member created stay valid until you revoke
-              them.
+              Access ends immediately, also for the editor keys that this member created. Their
+              ingest and read keys stay valid until you revoke them.
             </p>
           </Ask>
         )

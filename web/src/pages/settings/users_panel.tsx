@@ -122,7 +122,10 @@ export function UsersPanel({ may }: { may: boolean }) {
             again();
           }}
         >
-          <p class="dim">The user’s tokens and sessions are revoked immediately.</p>
+          <p class="dim">
+            The user’s sessions, tokens, invitations and admin and editor keys are revoked
+            immediately. Their ingest and read keys stay valid.
+          </p>
         </Ask>
       )}
       {open && open.what !== 'remove' && (

@@ -1,6 +1,6 @@
 // Targets: what this server scrapes, a panel a job; what does not answer first, with its reason.
 import { useState } from 'preact/hooks';
-import { can, deniedHint } from '../../api/session.ts';
+import { can, deniedHint, isDenied } from '../../api/session.ts';
 import {
   getScraping,
   listJobs,
@@ -141,15 +141,17 @@ export default function TargetsPage() {
               icon="user"
               title={deniedHint('add a target')}
               actions={
-                <button
-                  type="button"
-                  class="ctl sm primary"
-                  onClick={() => {
-                    floating.value = 'login';
-                  }}
-                >
-                  Sign in
-                </button>
+                !isDenied('scrape.write') && (
+                  <button
+                    type="button"
+                    class="ctl sm primary"
+                    onClick={() => {
+                      floating.value = 'login';
+                    }}
+                  >
+                    Sign in
+                  </button>
+                )
               }
             />
           </section>
