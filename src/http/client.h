@@ -19,6 +19,8 @@ struct ClientRequest {
     std::vector<std::pair<std::string, std::string>> headers;
     /// Gets the body of a 2xx answer part by part, without a limit; false gives it up. `ClientResponse::body` stays empty.
     std::function<bool(std::string_view)> receive = nullptr;
+    /// Opens a WebSocket and gets its messages. After false, the response has the status 101; a close is an error.
+    std::function<bool(std::string_view)> on_message = nullptr;
 };
 
 struct ClientResponse {

@@ -1,10 +1,14 @@
 """Lines come in by Loki's and OpenTelemetry's protocols, survive kill -9, and Loki's API answers as its clients read it."""
 import json
+import os
+import pathlib
+import subprocess
+import tempfile
 import threading
 import time
 import urllib.parse
 
-from harness import Server, check
+from harness import BINARY, Server, check, until
 
 QUIET = {"BELFRY_HOST__ENABLED": "false", "BELFRY_SELF__ENABLED": "false"}
 SECOND_NS = 1_000_000_000
@@ -151,3 +155,22 @@ def test_every_acknowledged_line_is_there_once_after_kill_9():
             f"{len(acknowledged)} sent, {len(found)} found",
         )
         check(len(found) <= len(acknowledged) + len(senders), "more than were sent")
+
+
+def test_follow_prints_late_lines_and_each_line_once():
+    def send(text, age_s=0):
+        check(push(server, {"app": "shop"}, [[str(time.time_ns() - age_s * SECOND_NS), text]])[0] == 204, "push")
+
+    with Server(env=QUIET) as server, tempfile.NamedTemporaryFile("r") as out:
+        printed = lambda: [json.loads(row)["line"] for row in pathlib.Path(out.name).read_text().splitlines()]
+        send("first")
+        command = [BINARY, "logs", '{app="shop"}', "--follow", "--json", "--data", server.data]
+        with subprocess.Popen(command, stdout=os.open(out.name, os.O_WRONLY)) as follower:
+            try:
+                until("the tail", lambda: server.counter("belfry_log_tails") == 1)
+                send("late", 600)
+                until("the late line", lambda: printed() == ["first", "late"])
+                send("current")
+                until("the current line", lambda: printed() == ["first", "late", "current"])
+            finally:
+                follower.kill()

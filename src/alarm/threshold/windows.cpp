@@ -1,5 +1,7 @@
 #include "alarm/threshold/windows.h"
 
+#include "model/log_metrics.h"
+
 #include "base/result.h"
 
 #include <algorithm>
@@ -55,6 +57,7 @@ void put(Function function, Slot& slot, double value) {
 
 SubPlan::SubPlan(SubExpression expression)
     : sub(std::move(expression)),
+      function(sub.function == Function::count && model::counts_log_lines(sub.metric) ? Function::sum : sub.function),
       times(sub.function == Function::last ? 1 : static_cast<uint32_t>(sub.times)),
       slots(times + FUTURE_SLOTS),
       last(sub.function == Function::last),
@@ -153,12 +156,12 @@ bool Windows::add(uint32_t place, int64_t time_ms, double value) {
     const int64_t index = since_s / plan.sub.period_s;
     if (index >= plan.slots) return false;
     Slot& slot = slots_[ring(w, static_cast<uint32_t>(index))];
-    put(plan.sub.function, slot, value);
+    put(plan.function, slot, value);
     w.newest_ms = std::max(w.newest_ms, time_ms);
     if (!plan.alarms_at_once && !plan.ok_at_once) return false;
     const AlarmState wanted = plan.alarms_at_once ? AlarmState::alarm : AlarmState::ok;
     if (w.state == wanted && !w.announce) return false;
-    if (plan.breaches(value_of(plan.sub.function, slot)) != plan.alarms_at_once) return false;
+    if (plan.breaches(value_of(plan.function, slot)) != plan.alarms_at_once) return false;
     const auto run = find_run(w);
     return run && announce(w, wanted, *run, *run + (plan.alarms_at_once ? plan.times : 1));
 }
@@ -213,7 +216,7 @@ void Windows::slide(uint32_t place) {
 std::optional<double> Windows::slot_value(const Window& w, uint32_t index) const {
     const Slot& s = slot(w, index);
     if (s.count == 0) return {};
-    return value_of(w.plan->sub.function, s);
+    return value_of(w.plan->function, s);
 }
 
 std::vector<double> Windows::values(const Window& w) const {

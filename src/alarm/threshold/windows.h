@@ -15,6 +15,7 @@ inline constexpr uint32_t NONE = UINT32_MAX;
 struct SubPlan {
     explicit SubPlan(SubExpression expression);
     SubExpression sub;
+    Function function;    // what is computed: a count of log lines is the sum of their samples
     uint32_t times;       // slots in view; of `last` 1
     uint32_t slots;       // with those for samples that are ahead
     bool last;            // judged by the newest sample alone

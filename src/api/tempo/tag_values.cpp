@@ -31,16 +31,19 @@ std::string_view type_of(Type type) {
 
 using Counts = std::map<TagValue, uint64_t>;
 
-void count(const traceql::Value& value, Counts& counts) {
-    if (value.type == Type::nil || value.type == Type::other) return;
+/// Returns the bytes by which `counts` has grown.
+uint64_t count(const traceql::Value& value, Counts& counts) {
+    if (value.type == Type::nil || value.type == Type::other) return 0;
     if (value.type == Type::list) {
+        uint64_t bytes = 0;
         for (const traceql::Value& element : *value.elements)
-            count(element, counts);
-        return;
+            bytes += count(element, counts);
+        return bytes;
     }
     std::string text;
     append_plain(text, value);
-    if (!text.empty()) ++counts[{type_of(value.type), std::move(text)}];
+    const uint64_t bytes = text.size() + sizeof(Counts::value_type);
+    return !text.empty() && ++counts[{type_of(value.type), std::move(text)}] == 1 ? bytes : 0;
 }
 
 /// Of the spans that meet the conditions.
@@ -52,13 +55,19 @@ Result<Counts> found_values(const TraceApiParts& parts,
     const std::string query = "{ " + (conditions.empty() ? is_there : conditions + " && " + is_there) + " }";
     const RangeNs range = TRY(range_of(request));
     Counts out;
-    const std::string nothing;  // the answer is small
+    const std::string nothing;
+    constexpr uint64_t COPIES = 3;  // for counting, for sorting and in the response
+    query::Context context = api::query_context(request, parts.limits, parts.clock);
+    Status charged;
     TRY(newest_traces(parts, request, {query, range, LOOKED_AT_MAX}, nothing,
                       [&](const traceql::Match& match, const traceql::Query&) {
                           for (const traceql::SetOfSpans& set : match.sets)
                               for (const uint32_t span : set.spans)
-                                  count(match.trace.evaluate(field, span), out);
+                                  if (charged.ok())
+                                      charged =
+                                          context.charge_memory(COPIES * count(match.trace.evaluate(field, span), out));
                       }));
+    TRY(std::move(charged));
     return out;
 }
 

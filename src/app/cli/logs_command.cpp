@@ -84,32 +84,91 @@ Result<JsonView> ask(const Remote& remote, const Asked& asked, std::string* warn
     return answer.get("data");
 }
 
-/// Prints what is new, again and again; ends when nobody reads it any more, or with an error that stays. `known` has what was
-/// printed since `from_ns`.
-Status follow(
-    const Remote& remote, const std::string& query, int64_t from_ns, NewLines known, bool json, std::FILE* output) {
-    for (;; std::this_thread::sleep_for(PAUSE)) {
-        known.begin(from_ns);
-        Asked page{.query = query, .start = std::to_string(from_ns), .limit = LINES_AT_ONCE, .oldest_first = true};
-        int64_t newest_ns = from_ns;
-        for (bool is_full = true; is_full;) {
-            auto data = ask(remote, page);
-            if (!data.ok() && !may_pass(data.error().code)) return std::move(data).error();
-            const std::vector<Line> lines = data.ok() ? lines_of(data->get("result"), false) : std::vector<Line>();
-            for (const Line& line : lines) {
-                const std::string row = row_of(line, json);
-                if (known.take(line.time_ns, row)) std::fwrite(row.data(), 1, row.size(), output);
-                // the next page starts at the last timestamp, after the lines that have it
-                if (std::exchange(newest_ns, line.time_ns) != line.time_ns) page.skip = 0;
-                ++page.skip;
-            }
-            if (std::fflush(output) != 0) return {};
+/// Prints lines as they arrive, whatever their timestamps. After an interruption, a query finds those that it has missed.
+class Follower {
+  public:
+    /// `known` has what was printed since `from_ns`.
+    Follower(const Remote& remote, std::string query, int64_t from_ns, NewLines known, bool json, std::FILE* output)
+        : remote_(remote),
+          query_(std::move(query)),
+          from_ns_(from_ns),
+          known_(std::move(known)),
+          json_(json),
+          output_(output) {}
+
+    /// Ends when nobody reads the output, or with an error that stays.
+    Status run() {
+        for (;; std::this_thread::sleep_for(PAUSE)) {
+            Status done = catch_up();
+            if (done.ok() && !is_closed_) done = tail();
+            if (is_closed_) return {};
+            if (!done.ok() && !may_pass(done.error().code)) return done;
+        }
+    }
+
+  private:
+    void print(const std::vector<Line>& lines) {
+        for (const Line& line : lines)
+            if (const std::string row = row_of(line, json_); known_.take(line.time_ns, row))
+                std::fwrite(row.data(), 1, row.size(), output_);
+        is_closed_ = std::fflush(output_) != 0;
+    }
+
+    void advance(int64_t newest_ns) {
+        from_ns_ = std::max(from_ns_, std::min(newest_ns, system_clock().now_ns()) - LATE_NS);
+        known_.forget_before(from_ns_);
+    }
+
+    Status catch_up() {
+        known_.begin(from_ns_);
+        Asked page{.query = query_, .start = std::to_string(from_ns_), .limit = LINES_AT_ONCE, .oldest_first = true};
+        int64_t newest_ns = from_ns_;
+        for (bool is_full = true; is_full && !is_closed_;) {
+            const std::vector<Line> lines = lines_of(TRY(ask(remote_, page)).get("result"), false);
+            print(lines);
+            // the next page starts at the last timestamp, after the lines that have it
+            for (const Line& line : lines)
+                page.skip = std::exchange(newest_ns, line.time_ns) == line.time_ns ? page.skip + 1 : 1;
             page.start = std::to_string(newest_ns);
             is_full = lines.size() == LINES_AT_ONCE;
         }
-        from_ns = std::max(from_ns, newest_ns - LATE_NS);
+        advance(newest_ns);
+        return {};
     }
-}
+
+    Status tail() {
+        known_.begin(from_ns_);
+        const auto on_message = [this](std::string_view text) {
+            const Result<JsonView> frame = JsonView::parse(text);
+            if (!frame.ok()) return false;
+            const std::vector<Line> lines = lines_of(frame->get("streams"), false);
+            print(lines);
+            if (!lines.empty()) advance(lines.back().time_ns);
+            if (frame->get("dropped_entries").size() > 0)
+                std::fputs("belfry: lines are missing here, because they arrive faster than they are read\n", stderr);
+            return !is_closed_;
+        };
+        const std::string path = fmt::format("/loki/api/v1/tail?query={}&start={}&limit={}",
+                                             http::percent_encode(query_), from_ns_, LINES_AT_ONCE);
+        const http::ClientResponse response = TRY(remote_.send({.path = path, .on_message = on_message}));
+        if (response.status != 101 && response.status < 500 && !std::exchange(has_warned_, true))
+            std::fputs(fmt::format("belfry: cannot open a WebSocket (HTTP {}); polling instead, which omits lines that "
+                                   "are over 30 seconds late\n",
+                                   response.status)
+                           .c_str(),
+                       stderr);
+        return {};
+    }
+
+    const Remote& remote_;  // outlives this
+    const std::string query_;
+    int64_t from_ns_;
+    NewLines known_;
+    const bool json_;
+    std::FILE* const output_;
+    bool is_closed_ = false;
+    bool has_warned_ = false;
+};
 
 }  // namespace
 
@@ -139,7 +198,7 @@ Outcome logs_command(const config::CommandLine& line, const Remote& remote, std:
     NewLines known;
     for (const Line& one : lines)
         if (one.time_ns >= from_ns) static_cast<void>(known.take(one.time_ns, row_of(one, line.json)));
-    const Status ended = follow(remote, query, from_ns, std::move(known), line.json, output);
+    const Status ended = Follower(remote, query, from_ns, std::move(known), line.json, output).run();
     return ended.ok() ? Outcome{} : failed(ended.error());
 }
 

@@ -13,8 +13,12 @@ class NewLines {
   public:
     /// The next answer has all lines from `from_ns` on, and none before.
     void begin(int64_t from_ns) {
-        known_.erase(known_.begin(), known_.lower_bound({from_ns, ""}));
+        forget_before(from_ns);
         seen_.clear();
+    }
+    void forget_before(int64_t time_ns) {
+        for (Counts* counts : {&known_, &seen_})
+            counts->erase(counts->begin(), counts->lower_bound({time_ns, ""}));
     }
     /// Whether this line of the answer was in none before.
     [[nodiscard]] bool take(int64_t time_ns, const std::string& row) {

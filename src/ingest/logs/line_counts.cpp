@@ -3,14 +3,15 @@
 #include "base/bytes.h"
 #include "base/log.h"
 #include "ingest/logs/stats.h"
+#include "model/log_metrics.h"
 
 #include <set>
 
 namespace belfry::ingest {
 namespace {
 
-constexpr std::string_view ERRORS = "log.error";
-constexpr std::string_view WARNINGS = "log.warn";
+constexpr std::string_view ERRORS = model::LOG_ERROR_METRIC;
+constexpr std::string_view WARNINGS = model::LOG_WARNING_METRIC;
 constexpr int64_t MS_NS = 1'000'000;
 constexpr std::string_view UNKNOWN = "unknown_service";
 constexpr std::string_view GROUP = "log_counts";

@@ -26,6 +26,18 @@ TEST_CASE("a comparison gets the merged span metric unless it names a shard") {
     CHECK(value(false, "", {}) == 9);
 }
 
+TEST_CASE("a count of log lines includes those that share a sample") {
+    const auto count = [](const std::string& metric) {
+        EngineDriver driver({}, nullptr, false);
+        driver.define(EngineDriver::definition("count(" + metric + ") > 1"));
+        driver.sample(1, metric, 1, {});
+        driver.sample(2, metric, 5'000, {});
+        return driver.engine.current_value(driver.seen.at(0).event.alarm.id).value_or(-1);
+    };
+    CHECK(count("log.error") == 5'001);
+    CHECK(count("requests") == 2);
+}
+
 TEST_CASE("a period waits for its merged samples, and after a longer outage the alarm keeps its state") {
     const auto states = [](int64_t outage_end_s) {
         EngineDriver driver({}, nullptr, true);
