@@ -454,8 +454,7 @@ std::optional<Response> Dispatcher::check_access(const Request& request, Policy 
 std::optional<Response> Dispatcher::take_body(Job& job, Request& request, const RouteOptions& options) const {
     const BodyLimit limit = body_limit_of(*request.route, parts_.config, parts_.body_limits);
     if (job.body.size() > limit.sent_bytes)  // the connection does not know routes with an encoded slash
-        return refuse("body_too_large", 413, "too_large",
-                      fmt::format("the body is longer than {} bytes", limit.sent_bytes));
+        return refuse("body_too_large", 413, "too_large", Front::body_too_long(limit.sent_bytes, parts_.config));
     std::string encoding = content_encoding_of(request);
     if (options.raw_body) {
         request.content_encoding = std::move(encoding);

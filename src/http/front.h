@@ -77,6 +77,11 @@ class Front {
         bool in_parts = false;  // any length: handed to the workers in parts of UPLOAD_PART_BYTES
         bool has_total_timeout = true;
     };
+    /// Why a request gets 413.
+    [[nodiscard]] static std::string body_too_long(uint64_t bytes_max, const HttpConfig& config) {
+        return fmt::format("the body is longer than {} bytes ({})", bytes_max,
+                           bytes_max == config.body_bytes_max ? "http.body_bytes_max" : "the limit of this route");
+    }
     static constexpr size_t UPLOAD_PART_BYTES = 4UL << 20;
     std::function<BodyLimits(const RequestHead&, const Entrance&)> limits_of_route;  // null: the same for all
     [[nodiscard]] BodyLimits body_limits(const RequestHead& head, const Entrance& entrance) const {

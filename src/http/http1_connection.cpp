@@ -217,7 +217,7 @@ void Http1Connection::begin_body() {
     limits_ = front_.body_limits(head_, *entrance_);
     passed_bytes_ = 0;
     if (!limits_.in_parts && head_.content_length > limits_.bytes_max)
-        return refuse(413, "body_too_large", fmt::format("the body is longer than {} bytes", limits_.bytes_max));
+        return refuse(413, "body_too_large", Front::body_too_long(limits_.bytes_max, front_.config));
     state_ = State::body;
     chunks_ = {};
     body_began_ms_ = connection_.loop().now_ms();
@@ -257,7 +257,7 @@ size_t Http1Connection::receive_body(std::string_view bytes) {
         const auto state = chunks_.feed(bytes, &taken, bytes_max, &body_);
         if (state == ChunkedDecoder::State::bad) {
             if (chunks_.too_large())
-                refuse(413, "body_too_large", fmt::format("the body is longer than {} bytes", limits_.bytes_max));
+                refuse(413, "body_too_large", Front::body_too_long(limits_.bytes_max, front_.config));
             else
                 refuse(400, "bad_chunk", "bad chunked encoding of the body");
             return 0;

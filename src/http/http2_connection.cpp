@@ -127,8 +127,7 @@ bool Http2Connection::on_head(int32_t stream, RequestHead head) {
     exchange.limits = front_.body_limits(exchange.head, *entrance_);
     if (!exchange.limits.in_parts && exchange.head.has_length &&
         exchange.head.content_length > exchange.limits.bytes_max)
-        refuse(stream, 413, "body_too_large",
-               fmt::format("the body is longer than {} bytes", exchange.limits.bytes_max));
+        refuse(stream, 413, "body_too_large", Front::body_too_long(exchange.limits.bytes_max, front_.config));
     else if (exchange.head.expects_continue)
         session_.go_on(stream);
     return true;
@@ -150,7 +149,7 @@ bool Http2Connection::on_body(int32_t stream, std::string_view bytes) {
         exchange->limits.in_parts ? Front::UPLOAD_PART_BYTES + bytes.size() : exchange->limits.bytes_max;
     const uint64_t limit = exchange->head.has_length ? std::min(exchange->head.content_length, bytes_max) : bytes_max;
     if (wanted > bytes_max) {
-        refuse(stream, 413, "body_too_large", fmt::format("the body is longer than {} bytes", bytes_max));
+        refuse(stream, 413, "body_too_large", Front::body_too_long(bytes_max, front_.config));
         return true;
     }
     bool go_on = true;

@@ -13,7 +13,8 @@ namespace belfry::journal {
 namespace {
 
 constexpr uint64_t GROW_BYTES_MIN = 128ULL << 10;  // an idle data directory stays small
-constexpr uint64_t GROW_BYTES_MAX = 16ULL << 20;   // preallocated ahead of a busy writer that has no spare yet
+constexpr uint64_t GROW_FREE_DIVISOR = 8;
+constexpr uint64_t GROW_BYTES_MAX = 16ULL << 20;  // preallocated ahead of a busy writer that has no spare yet
 constexpr uint64_t COPY_BYTES_MAX = 16ULL
                                     << 10;  // smaller bodies are copied beside their headers: fewer vectors to write
 constexpr std::string_view CLEAN_FILE = "clean";
@@ -398,8 +399,11 @@ Status SegmentLog::Impl::make_room(uint64_t bytes) {
     if (write_at + bytes <= open->allocated_bytes) return {};
     // Grow ahead in steps that follow the size, so that neither a small log takes much disk nor a busy one many calls.
     // Few extents also make a sync cheaper: ext4 keeps only four in the inode.
-    const uint64_t step =
+    uint64_t step =
         write_at < GROW_BYTES_MIN / 2 ? GROW_BYTES_MIN : std::clamp(write_at, 8 * GROW_BYTES_MIN, GROW_BYTES_MAX);
+    // Other programs need the last free space, and so does the next segment.
+    if (const Result<DiskSpace> disk = files.space(config.directory); disk.ok())
+        step = std::min(step, std::max(disk->free_bytes / GROW_FREE_DIVISOR, GROW_BYTES_MIN));
     uint64_t wanted = std::max(write_at + bytes, std::min(open->allocated_bytes.load() + step, config.segment_bytes));
     if (!open->file->allocate(open->allocated_bytes, wanted - open->allocated_bytes).ok()) {
         wanted = write_at + bytes;  // a nearly full disk may still take the record that deletes a topic

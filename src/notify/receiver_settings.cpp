@@ -316,8 +316,9 @@ void ReceiverSettings::unknown(const YamlNode& key, std::string_view where) {
     if (context_.directory.empty())
         fail(key, what);
     else if (std::ranges::count(CONNECTION_SECTIONS, where) > 0 || controls_data_flow(key.text()) ||
-             (where == kind_ &&
-              std::ranges::any_of(known_, [&](std::string_view known) { return is_misspelling(key.text(), known); })))
+             (where == kind_ && std::ranges::any_of(RECIPIENT_KEYS, [&](std::string_view known) {
+                  return is_misspelling(key.text(), known);
+              })))
         skip(what);
     else
         warn(key, what + "; it is ignored");

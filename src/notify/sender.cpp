@@ -4,6 +4,7 @@
 #include "base/json.h"
 #include "base/log.h"
 #include "base/number.h"
+#include "base/url_secrets.h"
 #include "base/utf8.h"
 #include "http/origin_tenant.h"
 #include "http/redirect.h"
@@ -120,6 +121,8 @@ std::string without_secrets(std::string text, const catalog::NotificationMethod&
     const model::Dimensions shown_options = masked_options(method);
     for (size_t i = 0; i < method.options.size(); i++)
         if (shown_options[i].second != method.options[i].second) hide(method.options[i].second);
+    for (const std::string_view url : {value_of(method.options, "url"), value_of(method.options, "token_url")})
+        text = hide_quoted_secrets(std::move(text), url);
     hide(value_of(method.options, "authorization"));  // of a file's receiver
     if (method.type == "EMAIL") return text;          // "no such user" needs the user
     const size_t host = method.address.find("://");
@@ -127,7 +130,7 @@ std::string without_secrets(std::string text, const catalog::NotificationMethod&
     if (host != std::string::npos)
         hide(std::string_view(method.address)
                  .substr(std::min(method.address.find('/', host + 3), method.address.size())));
-    return text;
+    return hide_quoted_secrets(std::move(text), method.address);
 }
 
 }  // namespace

@@ -143,6 +143,7 @@ struct Queue::Impl {
     bool retention_on = false;
     bool tidy_wanted = false;
     bool stored_moved = false;
+    bool is_spool_cramped = false;  // the disk is nearly full, so segments stay small and go as soon as they are sent
     std::optional<int64_t> pinned_since_ms;  // monotonic; see `request_early_flushes`
     bool has_news = false;                   // of a log that several nodes share
     bool follows = false;                    // another node's queue appends

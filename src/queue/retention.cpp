@@ -20,7 +20,7 @@ uint64_t bytes_of(const std::vector<LogPart>& parts) {
 // A share of a large disk is far more than flushes and compactions need.
 constexpr uint64_t FULL_FREE_BYTES_MAX = 2ULL << 30;
 constexpr uint64_t LOW_FREE_BYTES_MAX = 10ULL << 30;
-// On a full disk, a spool may hold this much, if it leaves that much free. Its open segment alone reaches 8 x trim_bytes.
+// On a full disk, a spool may hold this much, if it leaves that much free.
 constexpr uint64_t FULL_DISK_SPOOL_BYTES_MAX = 32ULL << 20;
 constexpr uint64_t FULL_DISK_SPOOL_FREE_BYTES_MIN = 4ULL << 20;
 
@@ -67,7 +67,8 @@ void Queue::Impl::check_disk() {
     DiskGuard before = DiskGuard::ok;
     {
         const std::lock_guard lock(mutex);
-        if (spool_bytes_max && fits_spool) guard = DiskGuard::low;
+        is_spool_cramped = spool_bytes_max && fits_spool;
+        if (is_spool_cramped) guard = DiskGuard::low;
         before = std::exchange(disk_guard, guard);
         disk = *space;
         // The WAL grows into free space first, so the same budget has to limit that growth.
@@ -229,7 +230,7 @@ void Queue::Impl::retire(const std::vector<LogPart>& parts) {
         const LogPart& last = parts.back();
         // All of the last part may go; or a store has just flushed most of it, so that ending it now lets it go at the next
         // flush and not when it is full.
-        end_last = (below == last.end_index && last.used_bytes > config.trim_bytes) ||
+        end_last = ((below == last.end_index || is_spool_cramped) && last.used_bytes > config.trim_bytes) ||
                    (std::exchange(stored_moved, false) && last.used_bytes > STORED_END_FACTOR * config.trim_bytes);
         for (const LogPart& part : parts) {
             if (part.end_index > below || (&part == &last && !end_last)) break;

@@ -291,7 +291,8 @@ TEST_CASE("metadata mode stores no marker from any value position of any protoco
         for (const auto& [table, dialogue] : dialogues) {
             const Sender side = seed == 0 ? Sender::client : Sender::server;
             const size_t piece_bytes = seed == 0 ? SIZE_MAX : 37;
-            const std::string with_values = stored_text({.redact = false}, table, dialogue, piece_bytes, side);
+            const std::string with_values =
+                stored_text({.detail = Detail::values, .redact = false}, table, dialogue, piece_bytes, side);
             const bool has_values =
                 table != TableId::dns_events && table != TableId::mux_events && table != TableId::tls_events;
             CHECK_MESSAGE(has_marker(with_values) == has_values, with_values);

@@ -60,6 +60,6 @@ def test_bytes_are_redacted_in_spans():
 
 
 def test_bytes_are_unchanged_without_redaction():
-    with Server(env=QUIET) as server:
+    with Server("--set", "span.redact_credentials=false", env=QUIET) as server:
         check(send_logs(server).count(SENT) == 2 * len(VALUES), "logs are as sent")
         check(send_span(server).count(SENT) == len(VALUES), "spans are as sent")

@@ -99,6 +99,6 @@ def test_exemplar_labels_are_redacted_in_every_protocol():
 
 
 def test_exemplar_labels_are_unchanged_without_redaction():
-    with Server(env=QUIET) as server:
+    with Server("--set", "span.redact_credentials=false", env=QUIET) as server:
         remote_write_1(server, "plain", int(time.time() * 1000))
         check(stored_labels(server, "plain") == SENT, "labels are as sent")

@@ -61,6 +61,7 @@ ONE_SERVER = {
     "topic_archives_test": "starts clusters itself",
     "topic_size_limit_test": "starts clusters itself",
     "team_test": "restarts servers, and starts a cluster itself",
+    "secrets_test": "reads the files and the log of one server",
     "registry_test": "kills servers, and starts a cluster itself",
     "torture_test": "starts clusters itself",
     "any_node_test": "runs this",

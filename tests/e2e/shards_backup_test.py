@@ -71,7 +71,7 @@ def test_a_takeover_with_another_retention_is_refused():
             wait_for_shards(server)
             server.stop()
             del backends.bucket.objects[f"{backends.topic}/shards/installation"]
-            del server.env["BELFRY_SERVER__RETENTION"]
+            server.env["BELFRY_SERVER__RETENTION"] = "90d"
             server.start()
             wait("the cause is named", lambda: "shards/retention" in status_text(server))
             settings = backends.bucket.objects.pop(f"{backends.topic}/shards/retention")

@@ -181,15 +181,16 @@ def test_the_removal_of_the_demo_does_not_wait_for_the_bucket():
             one["resource"]["attributes"] += [attribute(*pair) for pair in more.items()]
             check(send_spans(server, [one])[0] == 200, "a span")
 
+        of_demo = {"deployment.environment.name": "belfry-demo"}
         wait_for_shards(server)
         RandomDays(server)
-        send(10**6, "before", demo="true")
+        send(10**6, "before", **of_demo)
         wait("compaction", lambda: (wait_for_checkpoints(server), is_compacted(backends))[1])
         restart_without_files(server)
         old = lambda key: (day := re.search(r"/part-(\d+)-", key)) and int(day[1]) < NOW_S // 86_400 - 1
         backends.bucket.fault = lambda method, key: "fail" if method == "GET" and old(key) else None
         check(server.request("DELETE", "/api/v1/belfry/demo", headers=server.admin())[0] < 300, "the removal")
-        send(10**6 + 1, "after", demo="true")
+        send(10**6 + 1, "after", **of_demo)
         wait("a later span is applied", lambda: traces('resource.service.name = "after"') == 1)
         check(traces('resource.service.name = "before"') == 0, "the deleted span is hidden before its rewrite")
         backends.bucket.fault = lambda method, key: None

@@ -39,7 +39,7 @@ struct TlsFixture : HttpFixture {
             out.body += "end";
             return out;
         });
-        router.add("POST", "/echo", http::Access::open, [](const http::Request& r) {
+        router.add("POST", "/echo", http::Access::ingest, [](const http::Request& r) {
             return http::json_response(
                 fmt::format("{} {}", r.header("x-forwarded-proto") == "https" ? "encrypted" : "plain", r.body.size()));
         });

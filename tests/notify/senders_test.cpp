@@ -227,7 +227,7 @@ TEST_CASE("Slack's three characters are escaped in Belfry's text, and a template
         for (const auto& seen : f.network.seen)
             texts.push_back(JsonView::parse(seen.body)->string_or("text", ""));
         std::sort(texts.begin(), texts.end());
-        CHECK(texts[0] == "<!here> <!channel> a < b & c");
+        CHECK(texts[0] == "<!here> &lt;!channel> a < b & c");
         CHECK(texts[1].find("&lt;!channel&gt; a &lt; b &amp; c") != std::string::npos);
     }
     SUBCASE("in a group") {

@@ -55,7 +55,10 @@ std::string Destination::document_id(std::string_view tenant, std::string_view n
 Result<pxl::ExportEndpoint> Destination::endpoint_from(const JsonView& json) {
     pxl::ExportEndpoint out;
     out.url = TRY(fleet::line_field(json, "url", DESTINATION_TEXT_BYTES_MAX));
-    const http::Url url = TRY(http::parse_url(out.url).context("\"url\""));
+    const Result<http::Url> parsed = http::parse_url(out.url);
+    if (!parsed.ok())  // its error would quote the path, which can be a secret
+        return make_error(Code::invalid, "\"url\" must be an http:// or https:// URL without credentials or a query");
+    const http::Url& url = *parsed;
     if (url.path.find(' ') != std::string::npos) return make_error(Code::invalid, "\"url\" must not contain spaces");
     if (url.path.ends_with("/v1/metrics") || url.path.ends_with("/v1/traces"))
         return make_error(Code::invalid, "\"url\" must be the base URL: Belfry appends /v1/metrics and /v1/traces");

@@ -148,7 +148,7 @@ Result<Outcome> apply_files(const config::CommandLine& line, const Remote& remot
     if (!files.errors.empty())
         return rejected_apply(fmt::format("{}\n", fmt::join(files.errors, "\n")), files.errors.size());
     // A failed template step or checkout produces no input, which must not prune the whole set.
-    if (line.prune ? !files.has_documents : files.resources.empty())
+    if (line.prune ? line.confirmed && !files.has_documents : files.resources.empty())
         return make_error(Code::invalid, "found no resources in {}{}", fmt::join(line.files, ", "),
                           line.prune ? "; to delete all resources of the set, apply the empty list []" : "");
 

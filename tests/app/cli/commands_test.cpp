@@ -251,20 +251,20 @@ TEST_CASE("check-config shows what differs, and fails on a bad file") {
     CHECK(scraping("scrape.config_file", "/no/such/file.yml").status == 1);
 }
 
-TEST_CASE("check-config warns about a retention rule that is longer than server.retention") {
-    const auto warnings = [](const std::string& key, const std::string& rule) {
+TEST_CASE("check-config rejects a retention rule that is longer than server.retention") {
+    const auto error = [](const std::string& key, const std::string& rule) {
         const Outcome outcome =
             check_config_command({.overrides = {{"server.retention", "30d"}, {key, "[{" + rule + "}]"}}});
-        CHECK(outcome.status == 0);
+        CHECK((outcome.status == 0) == outcome.err.empty());
         return outcome.err;
     };
-    CHECK(warnings("logs.retention", R"(app = "a", keep = "30d")").empty());
-    CHECK(warnings("logs.retention", R"(app = "a", keep = "31d")")
-              .starts_with("belfry: logs.retention, rule 1: keep exceeds"));
-    CHECK(warnings("trace.retention", R"(service = "a", keep = "31d")")
-              .starts_with("belfry: trace.retention, rule 1: keep exceeds"));
-    CHECK(warnings("metric.retention", R"(match = "up", keep = "31d")")
-              .starts_with("belfry: metric.retention, rule 1: keep exceeds"));
+    CHECK(error("logs.retention", R"(app = "a", keep = "30d")").empty());
+    CHECK(error("logs.retention", R"(app = "a", keep = "31d")")
+              .starts_with("belfry: logs.retention, rule 1: keep = 31d exceeds"));
+    CHECK(error("trace.retention", R"(service = "a", keep = "31d")")
+              .starts_with("belfry: trace.retention, rule 1: keep = 31d exceeds"));
+    CHECK(error("metric.retention", R"(match = "up", keep = "31d")")
+              .starts_with("belfry: metric.retention, rule 1: keep = 31d exceeds"));
 }
 
 TEST_CASE("check-rules refuses what the server would: its limits hold, for all files together") {
