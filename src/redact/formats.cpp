@@ -38,7 +38,7 @@ std::vector<SecretFormat> secret_formats() {
          word_start +
              R"((?:[sr]k_(?:live|test)_[A-Za-z0-9]{16,}|sk-(?:(?:proj|ant|svcacct|admin)-[\w-]{40,}|[A-Za-z0-9]{32,})))",
          Scope::credentials},
-        {{"bf_a", "bf_i", "bf_l", "bf_r"}, R"(\b(bf_[ailr]_(?:[a-z2-7]{10}_)?)[a-z2-7]{52}\b)", Scope::credentials},
+        {{"bf_a", "bf_i", "bf_l", "bf_r"}, R"((bf_[ailr]_(?:[a-z2-7]{10}_)?)[a-z2-7]{52}\b)"},
         {{"key-----"}, R"(-----BEGIN [A-Z ]*PRIVATE KEY-----(?:[^-]|-[^-])*(?:-----END [A-Z ]*PRIVATE KEY-----)?)"},
         {{"hooks", "telegram"},
          R"re((?i)(hooks\.slack\.com/services/\w+/\w+/|discord(?:app)?\.com/api/webhooks/[0-9]+/)re"

@@ -87,10 +87,17 @@ KeywordSearch::Hit KeywordSearch::find_portable(std::string_view text, size_t fr
 #if defined(__x86_64__)
 [[gnu::target("avx2")]] KeywordSearch::Hit KeywordSearch::find_avx2(std::string_view text, size_t from) const {
     constexpr size_t WINDOW_BYTES = sizeof(__m256i) + PREFIX_BYTES - 1;
-    std::array<char, 2 * sizeof(__m256i)> padded{};
     for (size_t begin = from; begin + 1 < text.size(); begin += sizeof(__m256i)) {
+        // The last window overlaps the previous one, which is faster than padding it.
+        uint32_t unseen = UINT32_MAX;
+        if (text.size() - begin < WINDOW_BYTES && text.size() >= WINDOW_BYTES) {
+            if (text.size() - begin < PREFIX_BYTES) return find_portable(text, begin);
+            unseen <<= begin - (text.size() - WINDOW_BYTES);
+            begin = text.size() - WINDOW_BYTES;
+        }
         const char* window = &text[begin];
-        if (text.size() - begin < WINDOW_BYTES) [[unlikely]] {
+        std::array<char, 2 * sizeof(__m256i)> padded;
+        if (text.size() < WINDOW_BYTES) [[unlikely]] {
             padded = {};
             text.copy(padded.data(), WINDOW_BYTES, begin);
             window = padded.data();
@@ -107,7 +114,7 @@ KeywordSearch::Hit KeywordSearch::find_portable(std::string_view text, size_t fr
             buckets &= _mm256_blendv_epi8(low, high, _mm256_slli_epi16(bytes, 3));
         }
         auto bits = ~static_cast<uint32_t>(_mm256_movemask_epi8(_mm256_cmpeq_epi8(buckets, _mm256_setzero_si256())));
-        for (; bits != 0; bits &= bits - 1) {
+        for (bits &= unseen; bits != 0; bits &= bits - 1) {
             const auto offset = static_cast<size_t>(std::countr_zero(bits));
             const uint64_t set = candidates(window + offset);
             if (const uint32_t tags = set == 0 ? 0 : tags_at(text, begin + offset, set)) return {begin + offset, tags};

@@ -142,8 +142,8 @@ async function compareProfiles(browser, server) {
   );
   if (/CAP_|not permitted|seccomp|BTF/.test(profiler.reason) && !profiler.active)
     throw new Skipped(profiler.reason);
-  const profile = async (words, service, frame) => {
-    const child = server.run(words, { OTEL_SERVICE_NAME: service });
+  const profile = async (words, service, frame, version = '1') => {
+    const child = server.run(words, { OTEL_SERVICE_NAME: service, OTEL_RESOURCE_ATTRIBUTES: `service.version=${version}` });
     await until(`samples of ${frame}`, async () => {
       const { tables } = await api('/api/v1/pxl', { name: 'perf_flamegraph', args: { service } });
       return (
@@ -159,7 +159,7 @@ async function compareProfiles(browser, server) {
   ]) {
     mkdirSync(join(server.dir, version));
     writeFileSync(join(server.dir, version, 'shop.py'), shop(step));
-    await profile(['python3', `${version}/shop.py`], 'shop', step);
+    await profile(['python3', `${version}/shop.py`], 'shop', step, version);
   }
   await profile(
     [process.execPath, '-e', 'for (let x = 0; ; ) x = (x * 31 + 1) | 0'],

@@ -192,7 +192,12 @@ def test_a_token_in_a_destinations_path_is_never_shown():
 
 
 def test_belfrys_own_keys_are_redacted_in_logs():
-    with Server() as server:
+    for setting in ("true", "false"):
+        check_own_keys_are_redacted("--set", "span.redact_credentials=" + setting)
+
+
+def check_own_keys_are_redacted(*flags):
+    with Server(*flags) as server:
         key, local = new_key(server, "admin")["key"], server.admin()["Authorization"][7:]
         similar = f"bf_ {key[:-1]} {key}x bf_a_{'_' * 63}"
         line = f"sudo: BELFRY_KEY={key} ; COMMAND=belfry status --key {local}"

@@ -6,7 +6,7 @@
 #include "ingest/haystack/body_secrets.h"
 #include "ingest/logs/scrub.h"
 #include "ingest/traces/stats.h"
-#include "redact/scanner.h"
+#include "redact/prefilter.h"
 
 #include <doctest/doctest.h>
 
@@ -87,6 +87,30 @@ TEST_CASE("redaction: the default rules remove credentials from logs, spans and 
         CHECK(signals.attribute(name, "Zq81xTr0ub4dor") == "[token]");
     CHECK(signals.attribute("http.request.header.cookie", "sid=Zq81") == "[token]");
     CHECK(Signals{{.redact_credentials = false}}.logs.redact("password=Zq81") == "password=Zq81");
+}
+
+TEST_CASE("redaction: the prefilter tells similar names apart, and searches texts of every length") {
+    const Scanner scanner({.coverage = Coverage::credentials}, Names::make(Coverage::credentials, {}).value(),
+                          ingest::span_secrets);
+    Prefilter filter(scanner);
+    const auto has_secret_name = [&](std::string_view name) {
+        filter.add_name(name);
+        return filter.finish();
+    };
+    for (int round = 0; round < 2; ++round) {
+        CHECK_FALSE(has_secret_name("http.request.username.value.0"));
+        CHECK(has_secret_name("http.request.password.value.0"));
+        CHECK_FALSE(has_secret_name("pid"));
+        CHECK(has_secret_name("pwd"));
+    }
+    for (size_t before = 0; before < 4'200; ++before) {
+        const std::string text = std::string(before, ' ') + "pwd=x";
+        filter.add_text("a harmless text");
+        filter.add_text(text);
+        CHECK(filter.finish());
+        filter.add_text(std::string_view(text).substr(0, before));
+        CHECK_FALSE(filter.finish());
+    }
 }
 
 TEST_CASE("redaction: the default rules keep IDs, flags, placeholders and source code") {

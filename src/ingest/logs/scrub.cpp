@@ -165,6 +165,7 @@ Result<LineSecrets> LineSecrets::make(SpanRulesConfig config) {
     LineSecrets out;
     config.changes.clear();  // of attributes
     out.on_ = !config.empty();
+    out.covers_own_keys_ = config.redact_credentials && config.secrets_kept.empty();
     out.trims_truncated_ = config.has_additional_rules();
     for (SecretException exception : std::vector(config.secrets_kept)) {
         if (exception.attribute.empty()) continue;

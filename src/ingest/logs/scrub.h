@@ -20,11 +20,14 @@ class LineSecrets {
                    std::span<const RenamedField> renamed = {},
                    size_t line_bytes_max = SIZE_MAX) const;
     [[nodiscard]] bool is_enabled() const { return on_; }
+    /// Whether `apply` does all that `redact_own_keys` does.
+    [[nodiscard]] bool covers_own_keys() const { return covers_own_keys_; }
     /// A text that belongs to no service, so no exception applies.
     [[nodiscard]] std::string redact(std::string_view text) const;
 
   private:
     bool on_ = false;
+    bool covers_own_keys_ = false;
     bool trims_truncated_ = false;  // agents apply the default rules before they truncate
     SpanRules rules_;
 };

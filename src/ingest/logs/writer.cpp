@@ -76,7 +76,7 @@ Result<LineRecord> LogWriter::prepare(LineBuilder lines) const {
     if (const std::optional<uint64_t> part = lines.retriable_part(); part && !all->lines.empty())
         key = key_of(*all, *part);
     lines_scrubbed.add(secrets_.apply(*all, lines.renamed_fields(), config_.line_bytes_max));
-    redact_own_keys(*all);
+    if (!secrets_.covers_own_keys()) redact_own_keys(*all);
     lines.truncate(*all);
     lines_past_streams.add(streams_.apply(*all, clock_.now_ns(), current_retention_ms(config_)));
     LineRecord out{.record = {}, .lines = all, .outcome = std::move(lines.outcome()), .request_key = key};

@@ -19,6 +19,7 @@ using model::SpanBatch;
 using model::ValueKind;
 
 constexpr std::string_view KINDS[] = {"card", "mail", "token"};
+constexpr size_t SPANS_PER_SEARCH = 8;
 
 bool fits(const std::string& wanted, std::string_view found) {
     return wanted.empty() || wanted == found;
@@ -100,9 +101,19 @@ class SpanRules::Run {
             scrub_shared(batch_.resources[i].attributes, services[i]);
         for (const model::SpanScope& scope : batch_.scopes)
             scrub_shared(scope.attributes, services[scope.resource]);
-        for (model::Span& span : batch_.spans)
-            if (may_have_secret(filter, span))
-                scrub(span, {.service = services[batch_.scopes[span.scope].resource], .operation = span.name});
+        // Most spans have no secret, and one search of several is faster.
+        for (size_t begin = 0; begin < batch_.spans.size(); begin += SPANS_PER_SEARCH) {
+            const auto group =
+                std::span(batch_.spans).subspan(begin, std::min(SPANS_PER_SEARCH, batch_.spans.size() - begin));
+            for (const model::Span& span : group)
+                add(filter, span);
+            if (!filter.finish()) continue;
+            for (model::Span& span : group) {
+                add(filter, span);
+                if (filter.finish())
+                    scrub(span, {.service = services[batch_.scopes[span.scope].resource], .operation = span.name});
+            }
+        }
         return changed_;
     }
 
@@ -115,7 +126,7 @@ class SpanRules::Run {
         }
     }
 
-    [[nodiscard]] bool may_have_secret(redact::Prefilter& filter, const model::Span& span) const {
+    void add(redact::Prefilter& filter, const model::Span& span) const {
         add(filter, span.attributes);
         for (const model::SpanEvent& event : batch_.events_of(span)) {
             add(filter, event.attributes);
@@ -125,9 +136,9 @@ class SpanRules::Run {
             add(filter, link.attributes);
             filter.add_text(link.trace_state);
         }
-        for (const std::string_view text : {span.trace_state, span.status_message, span.name})
-            filter.add_text(text);
-        return filter.finish();
+        filter.add_text(span.trace_state);
+        filter.add_text(span.status_message);
+        filter.add_text(span.name);
     }
 
     /// Applies the drop rules to attributes other than a span's own.
