@@ -36,6 +36,11 @@ void ExceptionHold::add(const queue::Record& record, bool has_exceptions) {
     if (held_.empty() || held_.back().until_ms < until_ms) held_.push_back({record.offset, until_ms + STEP_MS});
 }
 
+void ExceptionHold::release() {
+    const std::lock_guard lock(mutex_);
+    held_.clear();
+}
+
 uint64_t ExceptionHold::needed_offset() const {
     const std::lock_guard lock(mutex_);
     while (!held_.empty() && held_.front().until_ms <= clock_.monotonic_ms())

@@ -21,6 +21,8 @@ class ExceptionHold {
     void begin_replay(const queue::Queue& wal, queue::Topic topic, uint64_t flushed_offset);
     /// Each record, in order.
     void add(const queue::Record& record, bool has_exceptions);
+    /// At shutdown, after the last counts are stored.
+    void release();
     /// UINT64_MAX if nothing is held.
     [[nodiscard]] uint64_t needed_offset() const;
 

@@ -121,6 +121,7 @@ void StoreComponent::stop() {
     cancel();
     if (!std::exchange(is_running_, false)) return;
     consumer_->settle(STOP_WAIT_MS);  // does not wait for a deletion whose rewrite was canceled
+    exception_hold_.release();
     if (Status done = consumer_->flush(); !done.ok())
         log_warn("app", fmt::format("cannot flush the {}; its data remains in the WAL", description_.store),
                  {{"error", done.error().message}});
