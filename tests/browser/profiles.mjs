@@ -143,7 +143,10 @@ async function compareProfiles(browser, server) {
   if (/CAP_|not permitted|seccomp|BTF/.test(profiler.reason) && !profiler.active)
     throw new Skipped(profiler.reason);
   const profile = async (words, service, frame, version = '1') => {
-    const child = server.run(words, { OTEL_SERVICE_NAME: service, OTEL_RESOURCE_ATTRIBUTES: `service.version=${version}` });
+    const child = server.run(words, {
+      OTEL_SERVICE_NAME: service,
+      OTEL_RESOURCE_ATTRIBUTES: `service.version=${version}`,
+    });
     await until(`samples of ${frame}`, async () => {
       const { tables } = await api('/api/v1/pxl', { name: 'perf_flamegraph', args: { service } });
       return (
