@@ -8,6 +8,7 @@ comma := ,
 
 include config/build/target.mk
 include config/build/dependencies.mk
+include config/build/third_party.mk
 include config/build/build.mk
 include config/build/clients.mk
 include config/build/tests.mk
@@ -16,6 +17,7 @@ include config/build/lint.mk
 include config/build/docs.mk
 include config/build/benchmarks.mk
 include config/package/package.mk
+include config/package/source_archive.mk
 include config/package/image.mk
 include config/build/release_tests.mk
 

@@ -92,7 +92,7 @@ LIBRARY_PACKAGES := libprotozero-dev robin-map-dev libabsl-dev
 bench-libraries: deps
 	$(call install_packages,$(LIBRARY_PACKAGES),build/library-deps.stamp)
 	@mkdir -p build/release
-	@g++ -std=c++20 -O2 -w -Isrc -isystem $(TP) -include src/base/std.h tests/bench/libraries.cpp -o build/release/bench-libraries \
+	@g++ -std=c++20 -O2 -w -Isrc $(THIRD_PARTY_INCLUDES) -include src/base/std.h tests/bench/libraries.cpp -o build/release/bench-libraries \
 	  src/base/format_library.cpp src/base/hash.cpp -labsl_raw_hash_set -labsl_hash -pthread && build/release/bench-libraries
 
 # A benchmark's own loops and generators are optimized like the data path.

@@ -55,29 +55,34 @@ WARNINGS_gcc := -Wno-stringop-overflow -Wno-restrict -Wno-stringop-overread -Wno
 # clang warns about more conversions and shadowing than g++, about TRY as a statement, and about std::stable_sort in libstdc++ 12
 WARNINGS_clang := -Wno-sign-conversion -Wno-implicit-int-float-conversion -Wno-gnu-statement-expression-from-macro-expansion \
   -Wno-shadow -Wno-bitwise-instead-of-logical -Wno-deprecated-declarations -Wno-unused-result
-INCLUDES := -iquote . -Isrc -Itests -isystem $(TP) $(CROSS_INCLUDES)
+# Empty until `deps` has found the modules.
+system_flags = $(if $(IS_STATIC),,$(shell pkg-config --silence-errors $(1) $(SYSTEM_MODULES) 2>/dev/null))
+INCLUDES := -iquote . -Isrc -Itests $(THIRD_PARTY_INCLUDES) $(patsubst -I%,-isystem %,$(call system_flags,--cflags-only-I)) $(CROSS_INCLUDES)
 # Without fused multiply-add, queries return the same values on every architecture.
 COMPILE_FLAGS = -std=c++20 -pthread -pipe -ffp-contract=off $(ASSERTIONS) \
-  $(FLAGS_$(BUILD)) $(FLAGS_$(BUILD)_$(FAMILY)) $(LEVEL) $(WARNINGS) $(WARNINGS_$(FAMILY)) $(INCLUDES) $(CXXFLAGS)
+  $(FLAGS_$(BUILD)) $(FLAGS_$(BUILD)_$(FAMILY)) $(LEVEL) $(WARNINGS) $(WARNINGS_$(FAMILY)) $(INCLUDES) $(CPPFLAGS) $(CXXFLAGS)
 
 # The linker script puts each namespace's code together, so an idle server maps fewer pages of it.
 TEXT_LAYOUT := $(OUT)/text_layout.ld
 RELEASE_LAYOUT := $(FULL_RELRO) -Wl,--gc-sections,--sort-section=name,--build-id
-LINK_release := -static-libstdc++ -static-libgcc $(RELEASE_LAYOUT) $(if $(filter amd64,$(ARCH)),-Wl$(comma)-z$(comma)pack-relative-relocs)
+STATIC_RUNTIME := -static-libstdc++ -static-libgcc $(if $(filter amd64,$(ARCH)),-Wl$(comma)-z$(comma)pack-relative-relocs)
+LINK_release := $(RELEASE_LAYOUT) $(if $(IS_STATIC),$(STATIC_RUNTIME))
 LINK_asan := $(SANITIZERS)
 LINK_tsan := -fsanitize=thread -Wl,--wrap=syscall -x c config/build/tsan_close.c -x none
 # mold 1.10 writes packed relocations without the version that the loader asks for, so GNU ld links the released program
 MOLD := $(if $(CROSS),,$(shell command -v mold >/dev/null && echo -fuse-ld=mold))
 LINK = $(COMPILER) -pthread $(LINK_$(BUILD)) $(if $(filter release,$(BUILD)),,$(MOLD)) $(LDFLAGS)
-# everything with an archive is linked statically; libc and libm stay dynamic
 # $(call archives,PATTERN): the -l flags of the static libraries that match
 archives = $(patsubst lib%.a,-l%,$(notdir $(wildcard $(LIBRARY_DIRECTORY)/lib$(1).a)))
 # libuv_a was renamed in 1.45. RE2 has needed Abseil since 2023.
 UV := $(if $(findstring /,$(shell $(CC) -print-file-name=libuv_a.a 2>/dev/null))$(call archives,uv_a),-luv_a,-luv)
 ABSEIL := $(if $(shell grep -ls absl/ $(SYSROOT)/usr/include/re2/re2.h),$(call archives,absl_*))
-LDLIBS := $(CROSS_LIBRARIES) -Wl,-Bstatic -lbpf -lelf $(BUILT_LIBRARIES) -lyaml $(if $(RAFT),,-lraft) -lsqlite3 -llmdb $(UV) -lre2 \
+# libc and libm stay dynamic
+LDLIBS_static := $(CROSS_LIBRARIES) -Wl,-Bstatic -lbpf -lelf $(BUILT_LIBRARIES) -lyaml -lsqlite3 -llmdb $(UV) -lre2 \
   $(if $(ABSEIL),-Wl$(comma)--start-group $(ABSEIL) -Wl$(comma)--end-group) \
   -lsnappy -llz4 -lssl -lcrypto -lzstd -lz -llzma -lbz2 -lnghttp2 -lcares -Wl,-Bdynamic -lm -ldl
+LDLIBS_system := $(BUILT_LIBRARIES) $(call system_flags,--libs) -lbz2 -lm -ldl
+LDLIBS := $(LDLIBS_$(LIBRARIES))
 
 # $(call build,TYPE,GOALS): builds in parallel, after a dry run that counts the steps for the progress display
 build = $(MAKE) -j$(JOBS) BUILD=$(1) STEPS=$$($(MAKE) -n BUILD=$(1) $(2) | grep -c '^echo "\[') $(2)
@@ -122,8 +127,6 @@ $(OUT)/%.o: private LEVEL = $(COLD)
 $(HOT_OBJECTS): private LEVEL = $(HOT)
 $(INNER_OBJECTS): private INLINING := --param inline-unit-growth=300
 $(HOT_OBJECTS): $(call pch,$(HOT))
-# fmt's own source is not ours to warn about
-$(OUT)/%format_library.o: private WARNINGS := -w
 
 # $(call record,FILE,TEXT): returns FILE and rewrites it when TEXT has changed, so that a target can depend on TEXT
 same = $(and $(findstring $(1),$(2)),$(findstring $(2),$(1)))
@@ -160,7 +163,7 @@ $(OUT)/%.o: $(OUT)/%.cpp $(call pch,$(COLD))
 $(OUT)/%.o: %.cpp $(call pch,$(COLD))
 	$(compile)
 
-# Turns $@.tmp into the stripped program and $@.debug, which resolves its backtraces.
+# Turns $@.tmp into the stripped program and $@.debug, which resolves its backtraces. Packagers strip with their own tools.
 split_symbols = $(CROSS)objcopy --only-keep-debug $@.tmp $@.debug && $(CROSS)objcopy --strip-all --add-gnu-debuglink=$@.debug $@.tmp && mv $@.tmp $@
 $(TEXT_LAYOUT): config/build/text_layout.sh $(OBJECTS)
 	@bash $< >$@.tmp && mv $@.tmp $@
@@ -168,7 +171,7 @@ PROGRAM_INPUTS := $(BUILT_LIBRARIES) $(OUT)/web.o $(OBJECTS) $(OUT)/main.o $(TEX
 $(BIN): $(PROGRAM_INPUTS) $(call record,$(BIN).inputs,$(LINK) $(OBJECTS) $(LDLIBS))
 	@$(call progress,link $@)
 	@$(LINK) $(if $(filter release,$(BUILD)),-T $(TEXT_LAYOUT)) -o $@.tmp $(filter %.o,$^) $(LDLIBS)
-	@$(if $(filter release,$(BUILD)),$(split_symbols),mv $@.tmp $@)
+	@$(if $(and $(IS_STATIC),$(filter release,$(BUILD))),$(split_symbols),mv $@.tmp $@)
 
 ## compile_commands.json: the compilation database for editors, one entry per source file; every build refreshes it
 .PHONY: compile_commands.json
@@ -212,8 +215,13 @@ WEB_SRCS += $(foreach directory,$(wildcard docs/guide docs/reference docs/images
 WEB_STAMP := web/dist/manifest.txt
 .PHONY: web
 web: $(WEB_STAMP)
+ifneq ($(if $(IS_STATIC),,$(wildcard $(DOWNLOADS)/web)),)
+$(WEB_STAMP): # from the source archive
+	@cp -R $(DOWNLOADS)/web web/dist
+else
 $(WEB_STAMP): $(WEB_SRCS) web/node_modules/.package-lock.json
 	@cd web && node build.mjs && touch dist/manifest.txt
+endif
 # a table (path, content type, etag, cache, encoding, begin, end) and the files themselves by .incbin
 $(OUT)/web.S: $(WEB_STAMP)
 	@mkdir -p $(@D)

@@ -8,7 +8,7 @@ release-check: type-check lint-new
 	@$(MAKE) slow-suites
 slow-suites:
 	@mkdir -p build/test && MAKEFLAGS= python3 -B config/build/slow_suites.py $(SINCE:%=--since %) $(MINUTES:%=--minutes %) | \
-	  tee build/test/7-slow-suites.txt; failed=$$?; python3 tests/e2e/totals.py build/test && exit $$failed
+	  tee build/test/8-slow-suites.txt; failed=$$?; python3 tests/e2e/totals.py build/test && exit $$failed
 
 ## packaged-e2e: the end-to-end tests on the program of make package
 .PHONY: packaged-e2e
@@ -32,6 +32,12 @@ test-systemd: release $(SUITES:%=build/systemd/%.stamp)
 test-distributions: deps
 	$(call install_packages,debootstrap,build/distribution-deps.stamp)
 	@for suite in $(SUITES); do tests/release/distribution.sh $$suite || exit; done
+
+## test-source-archive: build the source archive offline against Debian 13's shared libraries (as root); CXX=clang++ selects the compiler
+.PHONY: test-source-archive
+test-source-archive: source-archive
+	$(call install_packages,debootstrap,build/distribution-deps.stamp)
+	@tests/release/source_archive.sh $(SOURCE_ARCHIVE) $(CXX)
 
 ## test-arm64: cross-compiles the package, and tests it under qemu, also on a kernel with 16 KiB pages; M as for unit
 .PHONY: test-arm64 emulated-tests

@@ -12,7 +12,9 @@ import time
 from dataclasses import dataclass
 
 MARGIN_MINUTES = 2  # of the budget, for rounding and for what follows the suites
-TOOLCHAIN = ("config/build/target.mk", "config/build/dependencies.mk", "config/build/build.mk")
+TOOLCHAIN = tuple(
+    f"config/build/{name}" for name in "target.mk dependencies.mk third_party.mk patches/ build.mk".split()
+)
 
 
 @dataclass(frozen=True)
@@ -45,6 +47,7 @@ SUITES = (
     Suite("check", 40, ("src/",)),
     Suite("fuzz S=10", 30, (*folders("codec/ ingest/ capture/protocol/ query/"), "tests/fuzz/")),
     Suite("clients", 45, (*folders("kafka/ notify/ ingest/ api/"), "tests/clients/")),
+    Suite("test-source-archive", 30, ("config/package/source_archive.mk", "tests/release/source_archive", *TOOLCHAIN)),
     Suite("packaged-e2e", 30, ("config/package/", *TOOLCHAIN)),
     Suite("test-arm64", 70, ("config/package/", "tests/release/", *TOOLCHAIN)),
     Suite("test-distributions", 120, ("config/build/clients.mk", "tests/release/", *TOOLCHAIN)),

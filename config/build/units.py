@@ -22,7 +22,7 @@ INCLUDE = re.compile(r"^#include [<\"].*?[>\"]", re.M)
 CONDITIONAL = re.compile(r"^#if.*?^#endif", re.M | re.S)
 UNKNOWN_NAMES = re.compile(r"^(#define|using enum) ", re.M)
 # libraries that take long to compile, and zlib, which defines the macro FAR
-ISOLATED_HEADERS = ("<httplib.h>", "<CLI/CLI.hpp>", "<nlohmann/json.hpp>", "<fmt/format-inl.h>", "<zlib.h>")
+ISOLATED_HEADERS = ("<httplib.h>", "<CLI/CLI.hpp>", "<nlohmann/json.hpp>", "<zlib.h>")
 INCLUDE_ROOTS = ("src", "tests")
 LINES_STEP = 100  # sizes are rounded, so that a small edit does not move files between units
 FUZZ_SUFFIX = "_fuzz.cpp"

@@ -22,24 +22,24 @@ def output(*command: str) -> str:
     return subprocess.run(command, capture_output=True, text=True, check=True).stdout.strip()
 
 
-def debian_libraries(packages: list[str], third_party: Path) -> Iterator[Library]:
+def debian_libraries(packages: list[str], sysroot: Path | None) -> Iterator[Library]:
     """A cross build has the target's packages in its sysroot. The host has the same packages, with their notices."""
     runtime = Path(output("g++", "-print-file-name=libstdc++.a")).resolve()
     for package in (*packages, *HEADER_ONLY, output("dpkg-query", "-S", str(runtime)).split(":")[0]):
         fields = "${source:Package} ${source:Version}\n"
         name, version = output("dpkg-query", "-W", f"-f={fields}", package).split()[:2]
-        for foreign in third_party.glob(f"sysroot/packages/{package}_*.deb"):
+        for foreign in sysroot.glob(f"packages/{package}_*.deb") if sysroot else ():
             version = output("dpkg-deb", "--field", str(foreign), "Version")
         yield Library(name, version, Path("/usr/share/doc", package, "copyright").read_text(encoding="utf-8"))
 
 
-def source_libraries(third_party: Path) -> Iterator[Library]:
-    for debian in third_party.glob("pinned/*/debian"):
+def source_libraries(sources: Path) -> Iterator[Library]:
+    for debian in sources.glob("*/debian"):
         version = output("dpkg-parsechangelog", "--file", str(debian / "changelog"), "--show-field", "Version")
         yield Library(debian.parent.name, version, (debian / "copyright").read_text(encoding="utf-8"))
-    header = (third_party / "librdkafka/rdkafka.h").read_text(encoding="utf-8")
+    header = (sources / "librdkafka/rdkafka.h").read_text(encoding="utf-8")
     parts = re.findall(r"#define RD_KAFKA_VERSION 0x(..)(..)(..)", header)[0]
-    notice = (third_party / "librdkafka/LICENSES.txt").read_text(encoding="utf-8")
+    notice = (sources / "librdkafka/LICENSES.txt").read_text(encoding="utf-8")
     yield Library("librdkafka", ".".join(str(int(part, 16)) for part in parts), notice)
 
 
@@ -64,13 +64,13 @@ def print_notices(libraries: list[Library]) -> None:
 
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("--third-party", type=Path, required=True, help="the build's directory of downloaded sources")
+    parser.add_argument("--sources", type=Path, required=True, help="the build's directory of downloaded sources")
+    parser.add_argument("--sysroot", type=Path, help="of a cross build")
     parser.add_argument("--versions", action="store_true")
-    parser.add_argument("packages", nargs="+", help="the Debian packages of the static libraries")
+    parser.add_argument("packages", nargs="*", help="the Debian packages of the static libraries")
     args = parser.parse_args()
-    libraries = sorted(
-        {*debian_libraries(args.packages, args.third_party), *source_libraries(args.third_party), *web_libraries()}
-    )
+    packaged = debian_libraries(args.packages, args.sysroot) if args.packages else ()
+    libraries = sorted({*packaged, *source_libraries(args.sources), *web_libraries()})
     if args.versions:
         print("\n".join(f"{library.name} {library.version}" for library in libraries))
     else:

@@ -1,11 +1,12 @@
 # Installing and packaging; included by the Makefile.
 PREFIX ?= /usr/local
 SYSCONFDIR ?= $(if $(filter /usr,$(PREFIX)),/etc,$(PREFIX)/etc)
+DOC_DIRECTORY = $(DESTDIR)$(PREFIX)/share/doc/belfry
 VERSION := $(shell sed -n 's/.*VERSION = "\(.*\)".*/\1/p' src/base/version.h)
 PKG := build/package$(ARCH_SUFFIX)
 RELEASE_NAME := belfry-$(VERSION)-linux-$(ARCH)
 # Prints the licenses of the libraries in the program, or with --versions their versions.
-NOTICES = python3 -B config/package/notices.py --third-party $(TP) $(STATIC_PACKAGES) $(if $(ABSEIL),libabsl-dev)
+NOTICES = python3 -B config/package/notices.py --sources $(DOWNLOADS) $(SYSROOT:%=--sysroot %) $(STATIC_PACKAGES) $(if $(ABSEIL),libabsl-dev)
 
 ## install: the program, its manual page, completions, license notices and a configuration below PREFIX (/usr/local); DESTDIR for packages
 .PHONY: install install-files package
@@ -19,9 +20,12 @@ install-files:
 	@$(EMULATOR) $(PROGRAM) completion bash > $(DESTDIR)$(PREFIX)/share/bash-completion/completions/belfry
 	@$(EMULATOR) $(PROGRAM) completion zsh > $(DESTDIR)$(PREFIX)/share/zsh/vendor-completions/_belfry
 	@$(EMULATOR) $(PROGRAM) completion fish > $(DESTDIR)$(PREFIX)/share/fish/vendor_completions.d/belfry.fish
-	@$(if $(HAS_APT),install -d $(DESTDIR)$(PREFIX)/share/doc/belfry && \
-	  $(NOTICES) > $(DESTDIR)$(PREFIX)/share/doc/belfry/THIRD-PARTY-NOTICES && \
-	  $(NOTICES) --versions > $(DESTDIR)$(PREFIX)/share/doc/belfry/LIBRARIES)
+	@install -d $(DOC_DIRECTORY)
+ifdef IS_STATIC
+	@$(NOTICES) > $(DOC_DIRECTORY)/THIRD-PARTY-NOTICES && $(NOTICES) --versions > $(DOC_DIRECTORY)/LIBRARIES
+else
+	@$(foreach notices,$(wildcard $(DOWNLOADS)/THIRD-PARTY-NOTICES),install -m 644 $(notices) $(DOC_DIRECTORY)/)
+endif
 	@[ -e $(DESTDIR)$(SYSCONFDIR)/belfry/belfry.toml ] || \
 	  sed 's|^#data = .*|data = "/var/lib/belfry"|' config/belfry.toml > $(DESTDIR)$(SYSCONFDIR)/belfry/belfry.toml
 
@@ -32,6 +36,7 @@ LOADER_arm64 := ld-linux-aarch64.so.1
 OLD_GLIBC := python3 -B config/package/old_glibc.py --tool-prefix=$(CROSS)
 .PHONY: package-program package-binary
 package-program: deps
+	@: $(if $(IS_STATIC),,$(error make package needs Debian's static libraries. With LIBRARIES=system, use make install DESTDIR=...))
 	@+$(call build,release,OPTIMIZE=$(PACKAGE_OPTIMIZE) package-binary)
 package-binary: $(PKG)/belfry $(PKG)/THIRD-PARTY-NOTICES
 $(PKG)/belfry: $(PROGRAM_INPUTS) config/package/old_glibc.py config/package/old_glibc.c \

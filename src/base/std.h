@@ -48,3 +48,6 @@
 
 // The one exception: every file formats messages, and fmt/core.h is small.
 #include <fmt/core.h>
+#if FMT_VERSION >= 110000  // where core.h lacks fmt::format
+#include <fmt/format.h>
+#endif

@@ -12,7 +12,7 @@
 #include "http/connection_config.h"
 #include "http/url.h"
 
-#include <fmt/format.h>
+#include <fmt/ranges.h>
 #include <pthread.h>
 #include <atomic>
 

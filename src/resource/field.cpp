@@ -6,7 +6,7 @@
 #include "base/rfc3339.h"
 #include "base/text.h"
 
-#include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <cmath>

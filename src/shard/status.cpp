@@ -3,7 +3,7 @@
 #include "base/plural.h"
 #include "shard/shard_node.h"
 
-#include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <map>
 #include <set>

@@ -5,7 +5,7 @@
 #include "trend/stats.h"
 
 #include <doctest/doctest.h>
-#include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <random>
 

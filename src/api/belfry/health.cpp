@@ -2,7 +2,7 @@
 
 #include "api/belfry/status.h"
 
-#include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 

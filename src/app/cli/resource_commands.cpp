@@ -8,7 +8,7 @@
 #include "http/url.h"
 #include "resource/files.h"
 
-#include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <map>
 

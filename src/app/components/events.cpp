@@ -12,7 +12,7 @@
 #include "events/stats.h"
 #include "model/internal_tenant.h"
 
-#include <fmt/format.h>
+#include <fmt/ranges.h>
 #include <algorithm>
 #include <utility>
 

@@ -4,7 +4,7 @@
 #include "ingest/host/listener.h"
 #include "ingest/machine/sources.h"
 
-#include <fmt/format.h>
+#include <fmt/ranges.h>
 
 namespace belfry::ingest::host {
 

@@ -3,7 +3,7 @@
 #include "ingest/journald/child.h"
 #include "ingest/machine/sysfs.h"
 
-#include <fmt/format.h>
+#include <fmt/ranges.h>
 
 namespace belfry::ingest::machine {
 namespace {

@@ -10,7 +10,7 @@
 #include "ingest/scrape/kubernetes_config.h"
 #include "ingest/scrape/secret_parameters.h"
 
-#include <fmt/format.h>
+#include <fmt/ranges.h>
 #include <glob.h>
 
 #include <cstdlib>

@@ -6,7 +6,7 @@
 #include "support/golden_file.h"
 
 #include <doctest/doctest.h>
-#include <fmt/format.h>
+#include <fmt/ranges.h>
 
 using namespace belfry;
 using namespace belfry::alarm;

@@ -8,7 +8,7 @@
 #include "support/memory_traces.h"
 
 #include <doctest/doctest.h>
-#include <fmt/format.h>
+#include <fmt/ranges.h>
 
 namespace belfry::alarm {
 namespace {

@@ -5,7 +5,7 @@
 #include "api/belfry/slo/burn_rate.h"
 #include "model/entity.h"
 
-#include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <set>
 #include <string>
