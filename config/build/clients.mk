@@ -157,7 +157,7 @@ $(SEAWEEDFS):
 	@micromamba create -q -y -p "$(CURDIR)/build/seaweedfs" -c conda-forge seaweedfs=4.18 >/dev/null
 test-s3: $(BUILD) $(SEAWEEDFS)
 	@$(MAKE) unit M=s3
-	@BELFRY=$(BIN) python3 tests/e2e/s3_seaweedfs.py "$(abspath $(SEAWEEDFS))" $(OUT)/unit-tests-s3
+	@BELFRY=$(BIN) python3 tests/e2e/s3_seaweedfs.py "$(abspath $(SEAWEEDFS))" $(OUT)/unit-tests-selected
 
 ## test-shards: sharded mode on Apache Kafka and SeaweedFS, in a network namespace (as root)
 .PHONY: test-shards

@@ -44,3 +44,13 @@ fuzz-binary: $(OUT)/fuzzer
 $(OUT)/fuzzer: $(BUILT_LIBRARIES) $(OBJECTS) $(FUZZ_OBJECTS) $(SUPPORT_OBJECTS) $(OUT)/tests/fuzz/dispatch.o $(OUT)/web.o
 	@$(call progress,link $@)
 	@$(LINK) -fsanitize=fuzzer -o $@ $(filter %.o,$^) $(LDLIBS)
+
+## sanitize-changes: the unit tests and fuzzers of the code that changed since SINCE=commit (HEAD), under ASan and UBSan
+.PHONY: sanitize-changes sanitize-changes-build
+changed = $$(python3 -B config/build/changed_code.py $(1) $(or $(SINCE),HEAD))
+sanitize-changes-build: dev-deps
+	@folders=$(call changed,folders) && { [ -z "$$folders" ] || $(MAKE) unit-build BUILD=asan M=$$folders; }
+	@+fuzzers=$(call changed,fuzzers) && { [ -z "$$fuzzers" ] || $(call build,asan,fuzz-binary); }
+sanitize-changes:
+	@folders=$(call changed,folders) && { [ -z "$$folders" ] || $(MAKE) asan-unit M=$$folders $(call report,7-asan); }
+	@fuzzers=$(call changed,fuzzers) && { [ -z "$$fuzzers" ] || $(MAKE) fuzz S=3 F="$$fuzzers" $(call report,7-fuzz); }

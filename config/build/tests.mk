@@ -2,7 +2,7 @@
 
 # M=journal,queue: only the tests of these folders; T="*torn*": only the test cases that match
 TEST_DIRS := $(if $(M),$(addprefix tests/,$(subst $(comma), ,$(M))),tests)
-TEST_NAME := unit-tests$(if $(M),-$(subst /,-,$(subst $(comma),-,$(M))))
+TEST_NAME := unit-tests$(if $(M),-selected)
 TEST_FILTER := $(if $(T),--test-case="$(T)") $(if $(M),--source-file="$(subst $() ,$(comma),$(TEST_DIRS:%=*%/*))")
 # qemu-user never frees its bookkeeping of mapped pages, and these exhaust the memory. tests/release/arm64.py runs them.
 NOT_EMULATED := --source-file-exclude='*tests/store/shelf/*'
@@ -37,38 +37,24 @@ $(OUT)/fuzz_targets.cpp: $(call record,$(OUT)/fuzzers,$(FUZZERS))
 
 ## unit: C++ unit tests; M=journal,queue selects folders, T="*pattern*" selects test cases
 ## golden: rewrite the files that tests compare with (M and T as for unit); review the difference
-.PHONY: unit golden
-unit: dev-deps
+.PHONY: unit unit-build golden
+unit-build: dev-deps
 	@+$(if $(filter release,$(BUILD)),$(call build,dev,test-objects))
 	@+$(call build,$(BUILD),unit-binary)
-	@python3 tests/e2e/run_units.py $(EMULATOR) $(OUT)/$(TEST_NAME) $(TEST_FILTER) $(if $(EMULATOR),$(NOT_EMULATED))
+unit: unit-build
+	@python3 tests/e2e/run_units.py $(EMULATOR) $(OUT)/$(TEST_NAME) $(TEST_FILTER) $(if $(EMULATOR),$(NOT_EMULATED)) \
+	  $(if $(filter release,$(BUILD)),$(call report,1-unit))
 golden:
 	@BELFRY_GOLDEN=1 $(MAKE) unit
 
 ## test: install what is missing and run the unit, web, end-to-end, client, browser and package tests
-.PHONY: test test-inputs other-tests web-test e2e browser-test
-test: test-deps
+# BACKGROUND: further goals to build while the tests wait
+.PHONY: test test-inputs web-test e2e browser-test
+test: test-deps web/node_modules/.package-lock.json
 	@rm -rf build/test && mkdir -p build/test
-	@$(MAKE) web-test # first, because it rewrites web/dist, which the program embeds
-	@$(MAKE) release
-	@$(MAKE) -j2 test-inputs
-	@$(MAKE) unit BUILD=release 2>&1 | tee build/test/1-unit.txt
-	@$(MAKE) -o release -o test-deps e2e E2E_LOAD=only; failed=$$?; \
-	  $(MAKE) -o release -o test-deps drills || failed=$$?; \
-	  $(MAKE) -k -j2 -o release -o test-deps browser-test other-tests || failed=$$?; \
-	  python3 tests/e2e/totals.py build/test && exit $$failed
-test-inputs: $(PROXIES) $(CLIENT_INPUTS)
-# The browser tests take as long as these together, and run beside them. Beside the load tests, they would time out.
-other-tests:
-	@MAKEFLAGS= $(MAKE) --no-print-directory -k -o release -o test-deps e2e E2E_LOAD=skip client-test package-test
-
-# Targets of earlier releases
-.PHONY: unit-all running-tests slow-checks
-unit-all: tidy format-check
-	@$(MAKE) unit BUILD=release
-running-tests:
-	@$(MAKE) -j1 web-test e2e client-test browser-test package-test
-slow-checks: lint-new tsan-rooms
+	@python3 -B config/build/test_phases.py $(BACKGROUND); failed=$$?; python3 tests/e2e/totals.py build/test && exit $$failed
+OIDC_PROVIDER := tests/oidc/node_modules/.package-lock.json
+test-inputs: dev-deps $(PROXIES) $(CLIENT_INPUTS) $(OIDC_PROVIDER)
 
 # $(call report,NAME): also writes a command's output to the file that totals.py adds up
 report = 2>&1 | { mkdir -p build/test; tee build/test/$(1).txt; }
@@ -81,7 +67,6 @@ E2E_INPUTS := test-deps $(PROXIES) $(NODE_CLIENTS)
 e2e: release $(E2E_INPUTS)
 	@BELFRY=build/release/belfry python3 tests/e2e/run.py --crash-rounds $(CRASH_ROUNDS) $(E2E_LOAD:%=--load %) \
 	  $(call report,3-e2e$(E2E_LOAD:%=-load-%))
-OIDC_PROVIDER := tests/oidc/node_modules/.package-lock.json
 browser-test: release web test-deps $(NODE_CLIENTS) $(OIDC_PROVIDER)
 	@mkdir -p build/pictures; BELFRY=build/release/belfry node tests/browser/run.mjs $(call report,5-browser)
 
@@ -124,7 +109,8 @@ $(OLD_TREE)/build/dev/belfry: | dev-deps $(BUILT_LIBRARIES) web/node_modules/.pa
 	@rm -rf $(OLD_TREE) && mkdir -p $(OLD_TREE)/build
 	@git archive $(OLD_RELEASE) src main.cpp web config tests/support | tar x -C $(OLD_TREE)
 	@sed -i '1a #include "api/pixie/stats.h"' $(OLD_TREE)/src/api/pixie/script_run.cpp # it relied on its unity unit
-	@cp -a --parents Makefile config/build config/package build/*.stamp $(TP) web/node_modules $(OLD_TREE)
+	@rm $(OLD_TREE)/src/base/format_library.cpp # libfmt.a replaces it
+	@cp -a --parents Makefile config/build config/package build/*.stamp $(DOWNLOADS) $(TP) web/node_modules $(OLD_TREE)
 	@touch $(OLD_TREE)/web/node_modules/.package-lock.json
 	@MAKEFLAGS= WERROR= make --no-print-directory -C $(OLD_TREE) dev
 

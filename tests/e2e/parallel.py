@@ -1,4 +1,5 @@
 """Runs test programs concurrently, each in a process group of its own, and counts their results."""
+import collections
 import concurrent.futures
 import os
 import re
@@ -72,14 +73,44 @@ def run_one(job, running):
     return Done(job.name, ok, text, time.monotonic() - began, reasons[-1] if reasons else "")
 
 
-def run(jobs, count):
-    """Starts the jobs in order, `count` at a time, and yields each result when it is there."""
-    running = set()
+class CpuLoad:
+    """The share of the CPU time that processes with normal priority used lately."""
+
+    PERIOD_S = 0.5
+
+    def __init__(self):
+        self.ticks, self.read_at, self.share = self.read(), time.monotonic(), 1.0
+
+    @staticmethod
+    def read():
+        with open("/proc/stat") as f:
+            user, nice, system, idle, iowait, irq, softirq, steal = map(int, f.readline().split()[1:9])
+        return user + system + iowait + irq + softirq + steal, nice + idle
+
+    def has_room(self):
+        """True at most once per period, so that the load of the last job shows before the next one starts."""
+        if time.monotonic() - self.read_at < self.PERIOD_S:
+            return False
+        before, self.ticks, self.read_at = self.ticks, self.read(), time.monotonic()
+        busy, spare = (now - then for now, then in zip(self.ticks, before))
+        self.share = (self.share + busy / max(1, busy + spare)) / 2
+        return self.share < 0.5
+
+
+def run(jobs, count, count_max=0):
+    """Starts the jobs in order and yields each result when it is there.
+
+    `count` jobs run at a time, and up to `count_max` while half of the CPU is idle.
+    """
+    waiting, started, running, load = collections.deque(jobs), set(), set(), CpuLoad()
     signal.signal(signal.SIGTERM, signal.default_int_handler)
-    pool = concurrent.futures.ThreadPoolExecutor(count)
+    pool = concurrent.futures.ThreadPoolExecutor(max(count, count_max))
     try:
-        for future in concurrent.futures.as_completed([pool.submit(run_one, job, running) for job in jobs]):
-            yield future.result()
+        while waiting or started:
+            while waiting and (len(started) < count or (load.has_room() and len(started) < count_max)):
+                started.add(pool.submit(run_one, waiting.popleft(), running))
+            ended, started = concurrent.futures.wait(started, CpuLoad.PERIOD_S, concurrent.futures.FIRST_COMPLETED)
+            yield from (future.result() for future in ended)
     finally:
         pool.shutdown(wait=False, cancel_futures=True)
         for pid in list(running):

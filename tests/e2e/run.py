@@ -146,7 +146,8 @@ def main():
             jobs.append(parallel.Job(name, command, timeout_s=1800 + 60 * a.crash_rounds))
     jobs.sort(key=lambda job: job.name.split(".")[0] not in LOAD)
     # most tests wait for timers and need little CPU; under --any-node each one runs three servers
-    return parallel.report(parallel.run(jobs, parallel.job_count(per_core=1 if a.any_node else 2)))
+    count = parallel.job_count(per_core=1 if a.any_node else 2)
+    return parallel.report(parallel.run(jobs, count, count if a.any_node else parallel.job_count(per_core=5)))
 
 
 if __name__ == "__main__":
