@@ -5,7 +5,6 @@
 #include "base/utf8.h"
 
 #include <sys/socket.h>
-#include <sys/stat.h>
 #include <sys/un.h>
 #include <unistd.h>
 
@@ -13,12 +12,6 @@ namespace belfry::app {
 namespace {
 
 constexpr size_t STATUS_BYTES_MAX = 2'000;  // systemd drops a message that exceeds PIPE_BUF
-
-/// DEVICE:INODE, as in systemd's JOURNAL_STREAM. Empty if unknown.
-std::string file_identity(const char* path) {
-    struct stat file {};
-    return ::stat(path, &file) == 0 ? fmt::format("{}:{}", file.st_dev, file.st_ino) : "";
-}
 
 void send_state(const std::string& socket, std::string_view state) {
     if (socket.empty()) return;
@@ -49,17 +42,6 @@ void notify_failure(const std::string& socket, std::string reason) {
     std::ranges::replace(reason, '\n', ' ');  // a line break would begin another assignment
     reason.resize(utf8_prefix(std::string_view(reason).substr(0, STATUS_BYTES_MAX)));
     send_state(socket, "STATUS=" + reason);
-}
-
-bool is_output_collected() {
-    const std::string output = file_identity("/proc/self/fd/1");
-    if (output.empty() || ::isatty(STDOUT_FILENO) == 1) return false;
-    if (output == file_identity("/proc/1/fd/1")) return true;  // a container's log
-    // Child processes inherit the variable, even if their output goes elsewhere.
-    if (const char* const journal = std::getenv("JOURNAL_STREAM"); journal != nullptr && output == journal) return true;
-    constexpr std::string_view LOG_DIRECTORY = "/var/log/";
-    std::string start(LOG_DIRECTORY.size(), '\0');
-    return ::readlink("/proc/self/fd/1", start.data(), start.size()) > 0 && start == LOG_DIRECTORY;
 }
 
 }  // namespace belfry::app

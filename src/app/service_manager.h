@@ -1,4 +1,4 @@
-// The program that runs this process: systemd or a container runtime.
+// The program that runs this process: systemd.
 #pragma once
 
 #include <string>
@@ -14,8 +14,5 @@ void notify_ready(const std::string& socket);
 
 /// Makes `systemctl status` show why the process is about to exit. Does nothing if `socket` is empty.
 void notify_failure(const std::string& socket, std::string reason);
-
-/// Whether standard output goes where log collectors read: the journal, a container's log or a file below /var/log.
-[[nodiscard]] bool is_output_collected();
 
 }  // namespace belfry::app

@@ -16,7 +16,8 @@ constexpr uint8_t PLAIN = 0;
 constexpr uint8_t SNAPPY = 1;
 constexpr uint8_t DELETION = 2;
 constexpr uint8_t FILTERED_DELETION = 3;  // a coding of its own, because an older binary would delete whole streams
-constexpr uint8_t MARKED = 16;            // added to the coding of lines
+constexpr uint8_t FIELD_DELETION = 4;
+constexpr uint8_t MARKED = 16;  // added to the coding of lines
 constexpr size_t COMPRESSED_FROM = 512;
 constexpr DecompressLimits LIMITS{.bytes_max = LOG_LINES_BYTES_MAX, .ratio_max = 10'000};
 
@@ -50,7 +51,7 @@ Result<Header> read_header(ByteReader& reader) {
         if (!reader.sized(&out.mark)) return bad("too short");
         out.coding -= MARKED;
     }
-    if (format != FORMAT || out.coding > FILTERED_DELETION) return bad("unknown format");
+    if (format != FORMAT || out.coding > FIELD_DELETION) return bad("unknown format");
     return out;
 }
 
@@ -153,7 +154,7 @@ Result<DecodedLogs> decode_first_format(std::string_view bytes) {
     return DecodedLogs{std::move(out), std::nullopt};
 }
 
-Result<LogDeletion> decode_deletion(ByteReader& reader, bool has_filters) {
+Result<LogDeletion> decode_deletion(ByteReader& reader, uint8_t coding) {
     LogDeletion out;
     uint64_t count = 0;
     if (!reader.le(&out.from_ns) || !reader.le(&out.to_ns) || !reader.varint(&count) || count > reader.left())
@@ -169,29 +170,35 @@ Result<LogDeletion> decode_deletion(ByteReader& reader, bool has_filters) {
         if (!matcher) return bad(matcher.error().message);
         out.streams.push_back(std::move(*matcher));
     }
-    if (!has_filters) return out;
+    if (coding == DELETION) return out;
     if (!reader.varint(&count) || count == 0) return bad("truncated deletion");
     for (uint64_t i = 0; i < count; ++i) {
         uint8_t is_negated = 0;
         std::string_view regex;
-        if (!reader.le(&is_negated) || !reader.sized(&regex)) return bad("truncated deletion");
+        std::string_view field;
+        if (!reader.le(&is_negated) || !reader.sized(&regex) || (coding == FIELD_DELETION && !reader.sized(&field)))
+            return bad("truncated deletion");
         auto pattern = model::Pattern::make(std::string(regex));
         if (!pattern) return bad(pattern.error().message);
-        out.filters.push_back({is_negated != 0, std::string(regex), std::move(*pattern)});
+        out.filters.push_back({is_negated != 0, std::string(regex), std::move(*pattern), std::string(field)});
     }
     return out;
 }
 
 }  // namespace
 
-bool matches_all(const LogTextFilters& filters, std::string_view text) {
-    return std::all_of(filters.begin(), filters.end(),
-                       [text](const LogTextFilter& one) { return one.pattern.found_in(text) != one.is_negated; });
+bool matches_all(const LogTextFilters& filters, std::string_view text, std::span<const model::Label> metadata) {
+    return std::ranges::all_of(filters, [&](const LogTextFilter& one) {
+        if (one.field.empty()) return one.pattern.found_in(text) != one.is_negated;
+        const auto field = std::ranges::find(metadata, one.field, &model::Label::name);
+        return field != metadata.end() && one.pattern.found_in(field->value) != one.is_negated;
+    });
 }
 
 std::string encode_log_deletion(std::string_view tenant, const LogDeletion& deletion) {
     std::string out;
-    begin_record(out, deletion.filters.empty() ? DELETION : FILTERED_DELETION, tenant);
+    const bool has_fields = std::ranges::any_of(deletion.filters, [](const auto& one) { return !one.field.empty(); });
+    begin_record(out, has_fields ? FIELD_DELETION : deletion.filters.empty() ? DELETION : FILTERED_DELETION, tenant);
     put_le(out, deletion.from_ns);
     put_le(out, deletion.to_ns);
     put_varint(out, deletion.streams.size());
@@ -204,6 +211,7 @@ std::string encode_log_deletion(std::string_view tenant, const LogDeletion& dele
     for (const LogTextFilter& filter : deletion.filters) {
         put_le<uint8_t>(out, filter.is_negated ? 1 : 0);
         put_sized(out, filter.regex);
+        if (has_fields) put_sized(out, filter.field);
     }
     return out;
 }
@@ -263,7 +271,7 @@ Result<DecodedLogs> decode_log_record(std::string_view bytes) {
     auto lines = std::make_shared<model::LogLines>();
     lines->tenant = tenant;
     if (coding >= DELETION) {
-        LogDeletion deletion = TRY(decode_deletion(reader, coding == FILTERED_DELETION));
+        LogDeletion deletion = TRY(decode_deletion(reader, coding));
         return DecodedLogs{std::move(lines), std::move(deletion)};
     }
     std::string& body = lines->texts.emplace_back();

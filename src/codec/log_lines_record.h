@@ -18,6 +18,7 @@ namespace belfry::codec {
 //   u8 format = 2 | u8 coding + 16 | tenant sized | mark sized | lines
 //   u8 format = 2 | u8 2 | tenant sized | from i64 | to i64 | varint count x (u8 operator, name sized, value sized): a deletion
 //   u8 format = 2 | u8 3 | the same | varint count x (u8 is negated, RE2 expression sized): a deletion with line filters
+//   u8 format = 2 | u8 4 | the same, with a field name sized after each expression: a deletion with field filters too
 //
 //   lines   varint streams x (labels sized, varint lines)
 //           varint names x (name sized)                         of metadata
@@ -35,9 +36,12 @@ struct LogTextFilter {
     bool is_negated = false;
     std::string regex;
     model::Pattern pattern;  // compiled from `regex`
+    std::string field = {};  // the metadata whose value is searched instead of the line's text
 };
 using LogTextFilters = std::vector<LogTextFilter>;
-[[nodiscard]] bool matches_all(const LogTextFilters& filters, std::string_view text);
+[[nodiscard]] bool matches_all(const LogTextFilters& filters,
+                               std::string_view text,
+                               std::span<const model::Label> metadata);
 
 /// Removes the lines of all records before it in streams that match, in [from_ns, to_ns), if they pass all filters.
 struct LogDeletion {

@@ -67,10 +67,26 @@ Status apply_file(Loaded& loaded, const std::string& path) {
     return {};
 }
 
+/// A name without "__" belongs to the command line (BELFRY_URL), to Kubernetes (BELFRY_PORT) or to the user, unless it spells a key.
+Status check_other_variable(const std::string& name) {
+    for (const Key& key : keys()) {
+        const std::string correct = environment_name(key.name);
+        std::string single = correct;
+        single.erase(single.find("__"), 1);
+        const bool omits_section = correct == "BELFRY_SERVER__" + name.substr(name.find('_') + 1);
+        if (name == single || (omits_section && name != "BELFRY_CA_FILE"))
+            return make_error(Code::invalid, "environment {}: not a setting; did you mean {}?", name, correct);
+    }
+    return {};
+}
+
 Status apply_environment(Loaded& loaded, const Overrides& environment) {
     for (const auto& [name, value] : environment) {
-        // names without "__" are for the command line (BELFRY_URL, BELFRY_KEY)
-        if (!name.starts_with("BELFRY_") || name.find("__") == std::string::npos) continue;
+        if (!name.starts_with("BELFRY_")) continue;
+        if (name.find("__") == std::string::npos) {
+            TRY(check_other_variable(name));
+            continue;
+        }
         std::string key_name;
         for (size_t i = 7; i < name.size(); ++i) {
             if (name.compare(i, 2, "__") == 0) {

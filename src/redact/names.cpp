@@ -14,6 +14,9 @@ struct BuiltInName {
 constexpr BuiltInName BUILT_IN_NAMES[] = {
     {"pass", IN_CAPTURE | AMBIGUOUS},
     {"pass", ANYWHERE | LAST_WORD | AMBIGUOUS},
+    {"db pass", ANYWHERE | CREDENTIAL},
+    {"database pass", ANYWHERE | CREDENTIAL},
+    {"smtp pass", ANYWHERE | CREDENTIAL},
     {"pass word", ANYWHERE | STEM | CREDENTIAL},
     {"passwd", ANYWHERE | STEM | CREDENTIAL},
     {"pass phrase", ANYWHERE | STEM | CREDENTIAL},
@@ -50,10 +53,10 @@ constexpr BuiltInName BUILT_IN_NAMES[] = {
     {"client assertion", ANYWHERE},
     {"code verifier", ANYWHERE},
     {"saml response", ANYWHERE},
-    {"sig", IN_SIGNED_URL | WHOLE_NAME},
-    {"signature", IN_SIGNED_URL | WHOLE_NAME},
-    {"x-amz-signature", IN_SIGNED_URL | ANYWHERE},
-    {"x-goog-signature", IN_SIGNED_URL | ANYWHERE},
+    {"sig", IN_SIGNED_URL | WHOLE_NAME | CREDENTIAL | LONG_VALUE},
+    {"signature", IN_SIGNED_URL | WHOLE_NAME | CREDENTIAL | LONG_VALUE},
+    {"x-amz-signature", IN_SIGNED_URL | ANYWHERE | CREDENTIAL | LONG_VALUE},
+    {"x-goog-signature", IN_SIGNED_URL | ANYWHERE | CREDENTIAL | LONG_VALUE},
 
     // In logs and spans, these are more often IDs, versions or settings.
     {"sess id", IN_CAPTURE | IN_FORM | IDENTIFIER},

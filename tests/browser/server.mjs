@@ -19,7 +19,7 @@ export const QUIET = {
   BELFRY_JOURNALD__COMMAND: '',
 };
 
-/** {base, login, link, stop, real}: `login` is the printed link, which works once; `link()` gives another. */
+/** {base, login, link, stop, real}: `login` is a link that works once; `link()` gives another. */
 export async function startServer() {
   if (process.env.BASE_URL)
     return {
@@ -57,20 +57,17 @@ export async function startBinary(args = [], program = process.env.BELFRY) {
     },
   );
   let said = '';
-  const login = await new Promise((done, fail) => {
+  const address = await new Promise((done, fail) => {
     const late = setTimeout(
-      () => fail(new Error(`no login link within ${START_MS} ms; it said:\n${said}`)),
+      () => fail(new Error(`no address within ${START_MS} ms; it said:\n${said}`)),
       START_MS,
     );
     const hear = (d) => {
       said += d;
-      // With `--auth off`, the link has no token.
-      const m = (
-        args.join(' ').includes('--auth off') ? /https?:\/\/\S+/ : /https?:\/\/\S+\/#t=[^\s"']+/
-      ).exec(said);
-      if (m && /\s/.test(said.slice(m.index + m[0].length))) {
+      const m = /^ {2}open (https?:\/\/\S+)\s/m.exec(said);
+      if (m) {
         clearTimeout(late);
-        done(m[0]);
+        done(m[1]);
       }
     };
     child.stdout.on('data', hear);
@@ -80,9 +77,9 @@ export async function startBinary(args = [], program = process.env.BELFRY) {
       fail(new Error(`the server ended with ${code}; it said:\n${said}`));
     });
   });
-  // The link can be printed before the server is ready.
+  // The address can be printed before the server is ready.
   for (const deadline = Date.now() + START_MS; Date.now() < deadline;) {
-    const ready = await fetch(new URL('/-/ready', login)).catch(() => null);
+    const ready = await fetch(new URL('/-/ready', address)).catch(() => null);
     if (ready?.status !== 503) break;
     await new Promise((done) => setTimeout(done, 20));
   }
@@ -100,11 +97,11 @@ export async function startBinary(args = [], program = process.env.BELFRY) {
     execFileSync(program, ['open', '--data', dir], { encoding: 'utf8' })
       .trim()
       .split(/\s+/)
-      .find((w) => w.includes('#t=')) ?? login;
+      .find((w) => w.includes('#t=')) ?? address; // with `--auth off`
   return {
-    base: new URL(login).origin,
+    base: new URL(address).origin,
     data: dir,
-    login,
+    login: link(),
     link,
     stop,
     real: true,

@@ -54,6 +54,10 @@ TEST_CASE("an unknown key names its line and the nearest key") {
     const tests::TempDir dir;
     const std::string file = write(dir, "b.toml", "[server]\n\nlisen = \"h:1\"\n");
     CHECK(failure({.file = file}) == file + ":3: unknown key server.lisen; did you mean server.listen?");
+    CHECK(failure({.environment = {{"BELFRY_SPAN_SECRETS", "mail"}}}) ==
+          "environment BELFRY_SPAN_SECRETS: not a setting; did you mean BELFRY_SPAN__SECRETS?");
+    CHECK(failure({.environment = {{"BELFRY_RETENTION", "1y"}}}).ends_with("BELFRY_SERVER__RETENTION?"));
+    CHECK(load({.environment = {{"BELFRY_CA_FILE", "x"}, {"BELFRY_KEY", "x"}, {"BELFRY_SERVICE_PORT", "1"}}}).ok());
     CHECK(failure({.environment = {{"BELFRY_SERVER__LISTN", "x"}}}) ==
           "environment BELFRY_SERVER__LISTN: unknown key server.listn; did you mean BELFRY_SERVER__LISTEN?");
     const std::string misplaced = write(dir, "c.toml", "retention = \"1d\"\n");
@@ -204,6 +208,7 @@ TEST_CASE("rules are tables of a list, in a file, the environment and flags; a w
     CHECK(flag("metric.downsample", "[{after = \"7d\", to = \"7m\"}]").find("\"1h\"") != std::string::npos);
     CHECK(flag("metric.downsample", "[{after = \"7d\", two = \"7m\"}]").find("field in a rule: two") !=
           std::string::npos);
+    CHECK(flag("metric.retention", "[{keep = \"3d\"}]").find("needs match or tenant") != std::string::npos);
     CHECK(flag("metric.retention", "x").find("list of tables") != std::string::npos);
     CHECK(flag("metric.retention", "[]").empty());
     CHECK(flag("span.limits", "[{spans = 10, bytes = \"1MiB\"}]").empty());

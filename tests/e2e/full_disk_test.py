@@ -50,7 +50,7 @@ def wait_for_sample_of_full_disk(server):
 
 
 def check_login(server):
-    token = until("the login link is printed", lambda: re.search(r"#t=(\w+)", "\n".join(server.output)))[1]
+    token = re.search(r"#t=(\w+)", belfry("open", "--data", server.data).stdout)[1]
     status, body, _ = server.request("POST", "/api/v1/belfry/login", json.dumps({"token": token}))
     check(status == 200, body)
 

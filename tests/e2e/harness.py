@@ -1,4 +1,5 @@
 """Starts the real binary on an empty directory and speaks to it like a client. Used by every end-to-end test."""
+import contextlib
 import http.client
 import json
 import os
@@ -124,6 +125,7 @@ class Server:
 
     command = "serve"
     launcher = None  # the words that start the program, if not [BINARY]
+    open_output = staticmethod(os.pipe)
 
     def __init__(self, *flags, env=None, data=None):
         self.own_dir = None if data else tempfile.mkdtemp(prefix="belfry-e2e-")
@@ -154,26 +156,29 @@ class Server:
         listen = [] if "--listen" in self.flags else ["--listen", "127.0.0.1:0"]
         self.output = []
         self.port = None
+        reader, writer = self.open_output()
         self.process = subprocess.Popen(
             [*(self.launcher or [BINARY]), self.command, "--data", self.data, *listen, *self.flags],
             env={name: value for name, value in self.env.items() if value is not None},
-            stdout=subprocess.PIPE,
+            stdout=writer,
             stderr=subprocess.STDOUT,
             stdin=subprocess.DEVNULL,
         )
+        os.close(writer)
         found = threading.Event()
 
-        def read(pipe):
-            for raw in pipe:
-                line = raw.decode("utf-8", "replace").rstrip()
-                self.output.append(line)
-                m = re.search(r"http://127\.0\.0\.1:(\d+)/", line)
-                if m and not self.port:
-                    self.port = int(m[1])
-                    found.set()
+        def read():
+            with contextlib.suppress(OSError), open(reader, "rb") as output:  # a terminal ends with EIO
+                for raw in output:
+                    line = raw.decode("utf-8", "replace").rstrip()
+                    self.output.append(line)
+                    m = re.search(r"http://127\.0\.0\.1:(\d+)/", line)
+                    if m and not self.port:
+                        self.port = int(m[1])
+                        found.set()
             found.set()
 
-        threading.Thread(target=read, args=(self.process.stdout,), daemon=True).start()
+        threading.Thread(target=read, daemon=True).start()
         check(found.wait(wait_s) and self.port, "no address printed:\n" + "\n".join(self.output[-30:]))
         while time.monotonic() - began < wait_s:
             try:

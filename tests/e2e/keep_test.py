@@ -49,6 +49,15 @@ def test_a_range_of_a_series_is_deleted_and_the_rest_stays_also_after_kill_9():
         check(value(s, 'count_over_time(d{job="a"}[5m])') == 90, "as before")
 
 
+def test_a_deletion_with_a_mistaken_parameter_deletes_nothing():
+    with Server() as s:
+        write(s, f'd{{job="a"}} 1 {NOW * 1000}\n')
+        for mistake in ("end=", "dry_run=true", f"to={NOW - 60}", f"end={(NOW - 60) * 1000}"):
+            status, body, _ = s.request("POST", f"/api/v1/admin/tsdb/delete_series?match[]=d&{mistake}", "", s.admin())
+            check(status == 400, f"{mistake}: {status} {body!r}")
+        check(value(s, "d") == 1, "the sample stays")
+
+
 def test_a_snapshot_is_made_listed_restored_and_removed():
     with Server() as s:
         write(s, f"m 1 {NOW * 1000}\n")

@@ -125,6 +125,22 @@ def test_a_deletion_with_a_line_filter_has_taken_effect_when_it_returns():
                 server.start()
 
 
+def test_a_deletion_by_a_metadata_field_removes_only_the_lines_with_that_value():
+    with Server(env=QUIET) as server:
+        now_ns = time.time_ns()
+        fields = [{"user.email": "ann@example.com"}, {"user.email": "bob@example.com"}, {}]
+        push(server, {"app": "shop"}, [[str(now_ns - i), f"line {i}", one] for i, one in enumerate(fields)])
+        query = '{app="shop"} | user_email="ann@example.com"'
+        check([line for _, line in lines_of(server, query)] == ["line 0"], "the query selects one line")
+        check(delete(server, query, to=1)[0] == 400, "an unknown parameter is rejected")
+        code, body, _ = delete(server, query)
+        check(code == 204, f"HTTP {code} {body!r}")
+        for _ in range(2):
+            check([line for _, line in lines_of(server, '{app="shop"}')] == ["line 1", "line 2"], "the others stay")
+            server.kill()
+            server.start()
+
+
 def test_a_deletion_holds_at_once_in_every_answer():
     with Server(env=QUIET) as server:
         now_ns = time.time_ns()

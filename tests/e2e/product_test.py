@@ -1,17 +1,17 @@
 """What a newcomer sees: start, ready, own metrics, a login link, a clean stop."""
 import json
 import os
+import re
 import subprocess
 import time
 
-from harness import BINARY, Server, check, skip
+from harness import BINARY, Server, check, until
 
 NOW = int(time.time() * 1000)
 
 
 def test_an_empty_directory_becomes_a_working_server():
     with Server() as s:
-        check(any("/#t=" in line for line in s.output), "a login link is printed:\n" + "\n".join(s.output))
         check(s.api("status/buildinfo")["version"], "buildinfo has a version")
         deadline = time.monotonic() + 25
         while time.monotonic() < deadline:
@@ -28,26 +28,21 @@ def test_an_empty_directory_becomes_a_working_server():
         check(s.stop() == 0, "a clean stop:\n" + "\n".join(s.output[-10:]))
 
 
-def test_output_that_log_collectors_read_has_no_login_link():
-    if subprocess.run(["unshare", "--mount", "--pid", "--fork", "true"], capture_output=True).returncode != 0:
-        skip("cannot create namespaces")
-    for wrapper in (
-        'JOURNAL_STREAM=$(stat -L -c %d:%i /proc/$$/fd/1) exec "$@"',
-        'exec unshare --pid --fork --kill-child --mount-proc "$@"',  # as in a container
-        'mount -t tmpfs tmpfs /var/log && : >/var/log/out || exit; tail -f --pid $$ /var/log/out & exec "$@" >>/var/log/out',
-    ):
-        server = Server()
-        server.launcher = ["unshare", "--mount", "sh", "-c", wrapper, "sh", BINARY]
-        with server:
-            check("#t=" not in server.output[1] and "`belfry open` prints" in server.output[1], server.output)
-            server.kill()  # unshare ignores SIGTERM
-    with Server(env={"JOURNAL_STREAM": "8:1"}) as server:
-        check("#t=" in server.output[1], "an inherited variable hides the link")
+def test_only_a_terminal_gets_a_login_link():
+    with Server() as server:
+        until("the greeting is complete", lambda: len(server.output) > 1)
+        check("#t=" not in server.output[1] and "`belfry open` prints" in server.output[1], server.output)
+    server = Server()
+    server.open_output = os.openpty
+    with server:
+        link = until("a login link is printed", lambda: re.search(r"#t=(\w+)", "\n".join(server.output)))
+        status, body, _ = server.request("POST", "/api/v1/belfry/login", json.dumps({"token": link[1]}))
+        check(status == 200, body)
 
 
 def test_a_start_says_what_matters_in_five_lines():
     with Server() as s:
-        check(len(s.output) == 2 and s.data in s.output[0] and "/#t=" in s.output[1], "\n".join(s.output))
+        check(len(s.output) == 2 and s.data in s.output[0] and "open http://" in s.output[1], "\n".join(s.output))
         busy = f"127.0.0.1:{s.port}"
         with Server(env={"BELFRY_SERVER__DEFAULT_ALIASES": busy, "BELFRY_STATSD__LISTEN": busy}) as other:
             said = other.output[2:]

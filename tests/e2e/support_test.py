@@ -154,7 +154,6 @@ def test_a_bundle_has_no_secrets_and_no_telemetry():
         keys = [new_key(server, scope) for scope in ("admin", "read", "ingest")]
         link = re.search(r"#t=(\S+)", run("open", "--data", server.data, text=True).stdout)[1]
         secrets = [PLANTED, "4111111111111111", link, server.admin()["Authorization"][7:], *(k["key"] for k in keys)]
-        secrets += re.findall(r"#t=(\S+)", "\n".join(server.output))
         server.write([({"__name__": "orders", "customer": PLANTED + "J"}, [(int(time.time() * 1000), 1)])])
         server.request("POST", "/api/v1/import/prometheus", f'orders{{customer="{PLANTED}K"}} {PLANTED}L\n')
         streams = [{"stream": {"app": PLANTED + "M"}, "values": [[PLANTED + "N", PLANTED + "O"]]}]

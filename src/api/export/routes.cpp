@@ -7,6 +7,7 @@
 #include "api/query_context.h"
 #include "base/time_units.h"
 #include "http/route_table.h"
+#include "http/strict_parameters.h"
 
 namespace belfry::api {
 namespace {
@@ -48,12 +49,14 @@ Result<ExportRange> export_range(const http::Request& request) {
 }
 
 Result<http::Response> export_logs(const ExportSources& sources, const http::Request& request) {
+    TRY(http::check_parameters(request, {"match[]", "start", "end", "allow_partial"}));
     const ExportRange range = TRY(export_range(request));
     return stream_pages(sources, request, log_pages(sources.logs, TRY(match_params(request)), range));
 }
 
 Result<http::Response> export_traces(const ExportSources& sources, const http::Request& request) {
     if (request.param("match[]")) return make_error(Code::invalid, "match[] does not apply to traces");
+    TRY(http::check_parameters(request, {"start", "end", "allow_partial"}));
     return stream_pages(sources, request, span_pages(sources.traces, TRY(export_range(request))));
 }
 

@@ -39,13 +39,14 @@ Result<std::vector<codec::LogDeletion>> DeletedLines::after(std::string_view ten
 
 bool DeletedLines::covers(const std::vector<codec::LogDeletion>& deletions,
                           model::LabelsView stream,
+                          const model::LogLines& lines,
                           const model::LogLines::Line& line) {
     return std::any_of(deletions.begin(), deletions.end(), [&](const codec::LogDeletion& one) {
         return line.time_ns >= one.from_ns && line.time_ns < one.to_ns &&
                std::all_of(
                    one.streams.begin(), one.streams.end(),
                    [&](const model::Matcher& matcher) { return matcher.matches(stream.get(matcher.name())); }) &&
-               codec::matches_all(one.filters, line.text);
+               codec::matches_all(one.filters, line.text, lines.metadata_of(line));
     });
 }
 

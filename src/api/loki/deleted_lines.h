@@ -22,6 +22,7 @@ class DeletedLines {
     [[nodiscard]] Result<std::vector<codec::LogDeletion>> after(std::string_view tenant, uint64_t offset);
     [[nodiscard]] static bool covers(const std::vector<codec::LogDeletion>& deletions,
                                      model::LabelsView stream,
+                                     const model::LogLines& lines,
                                      const model::LogLines::Line& line);
 
   private:

@@ -7,6 +7,7 @@
 #include "catalog/alarm_log.h"
 #include "catalog/log_deletion.h"
 #include "http/route_table.h"
+#include "http/strict_parameters.h"
 #include "model/entity.h"
 #include "model/span_parts.h"
 #include "query/logql/parser.h"
@@ -23,12 +24,37 @@ constexpr int64_t SECOND_NS = 1'000'000'000;
 
 Error unsupported_query() {
     return make_error(Code::invalid,
-                      "deletion supports a stream selector with the line filters |=, !=, |~ and !~, such as "
-                      "{{app=\"shop\"}} |= \"password\"");
+                      "deletion supports a stream selector with the line filters |=, !=, |~ and !~, and with filters "
+                      "on structured metadata, such as "
+                      "{{app=\"shop\"}} |= \"password\" | user=\"ann\"");
+}
+
+std::string regex_of(std::string_view text, bool is_regex) {
+    std::string out;
+    for (const char c : text) {
+        if (!is_regex && std::string_view(R"(\.+*?()|[]{}^$)").find(c) != std::string_view::npos) out += '\\';
+        out += c;
+    }
+    return out;
+}
+
+Result<codec::LogTextFilter> field_filter_of(const logql::LabelFilter& filter) {
+    using Op = model::Matcher::Op;
+    if (!filter.matcher) return unsupported_query();
+    const model::Matcher& matcher = *filter.matcher;
+    if (matcher.matches_empty())
+        return make_error(Code::invalid, "{} also selects lines without that field; name the values to delete",
+                          matcher.to_string());
+    const bool is_regex = matcher.op() == Op::regex || matcher.op() == Op::not_regex;
+    const bool is_negated = matcher.op() == Op::not_equal || matcher.op() == Op::not_regex;
+    std::string regex = "^(?s:" + regex_of(matcher.value(), is_regex) + ")$";
+    model::Pattern pattern = TRY(model::Pattern::make(regex));
+    return codec::LogTextFilter{is_negated, std::move(regex), std::move(pattern), matcher.name()};
 }
 
 Result<codec::LogTextFilter> filter_of(const logql::Stage& stage) {
     using logql::LineMatch;
+    if (const auto* const field = std::get_if<logql::LabelFilterPtr>(&stage)) return field_filter_of(**field);
     const auto* const filter = std::get_if<logql::LineFilter>(&stage);
     if (filter == nullptr || filter->match == LineMatch::pattern || filter->match == LineMatch::not_pattern)
         return unsupported_query();
@@ -36,14 +62,11 @@ Result<codec::LogTextFilter> filter_of(const logql::Stage& stage) {
     std::string regex;
     for (const logql::LineFilter::Wanted& wanted : filter->any_of) {
         if (wanted.is_address) return unsupported_query();
-        regex += regex.empty() ? "(?:" : "|(?:";
-        for (const char c : wanted.text) {
-            if (!is_regex && std::string_view(R"(\.+*?()|[]{}^$)").find(c) != std::string_view::npos) regex += '\\';
-            regex += c;
-        }
-        regex += ')';
+        regex += (regex.empty() ? "(?:" : "|(?:") + regex_of(wanted.text, is_regex) + ')';
     }
     model::Pattern pattern = TRY(model::Pattern::make(regex));
+    if (pattern.found_in("") && pattern.found_in("\x01"))  // as after a shell variable that is not set
+        return make_error(Code::invalid, "a line filter is empty or matches every line; correct or remove it");
     return codec::LogTextFilter{logql::is_negative(filter->match), std::move(regex), std::move(pattern)};
 }
 
@@ -88,7 +111,19 @@ std::optional<std::set<std::string>> services_of(const std::vector<model::Labels
     return out;
 }
 
+/// A query's label filter also reads the stream's labels, and a deletion's does not.
+Status check_fields(const codec::LogTextFilters& filters, const std::vector<model::Labels>& streams) {
+    for (const codec::LogTextFilter& filter : filters)
+        for (const model::Labels& labels : streams)
+            if (!filter.field.empty() && !labels.get(filter.field).empty())
+                return make_error(Code::invalid, "{} is a stream label; move its filter into the selector",
+                                  filter.field);
+    return {};
+}
+
 Result<http::Response> erase(const LogDeletionParts& parts, const http::Request& request) {
+    TRY(http::check_parameters(request,
+                               {"query", "start", "end", "max_interval"}));  // Loki splits its work by the last
     const logql::Query query = TRY(logql::parse(request.param("query").value_or("")));
     const codec::LogDeletion deletion = TRY(read_deletion(parts, query, request));
     const std::string& tenant = request.identity.tenant;
@@ -100,6 +135,7 @@ Result<http::Response> erase(const LogDeletionParts& parts, const http::Request&
     }));
     // A corrupt file or a query limit must not prevent the deletion.
     const Result<std::vector<model::Labels>> selected = streams(deletion.streams);
+    if (selected.ok()) TRY(check_fields(deletion.filters, *selected));
     TRY(parts.erase(tenant, deletion));
     const catalog::LogDeletionRecord record{
         logql::print(deletion.streams) + (deletion.filters.empty() ? "" : HIDDEN_FILTERS), deletion.from_ns,

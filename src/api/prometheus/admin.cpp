@@ -4,17 +4,26 @@
 #include "api/prometheus/api_style.h"
 #include "api/prometheus/params.h"
 #include "base/json.h"
+#include "http/strict_parameters.h"
 
 namespace belfry::api {
 namespace {
 
 using Answer = Result<http::Response>;
 
+/// Beyond the year 5000, as a current time in milliseconds is when it is read as seconds.
+bool is_implausible(int64_t time_ms) {
+    return time_ms >= 100'000'000'000'000 && time_ms != TIME_MAX_MS;
+}
+
 Answer delete_series(StoreControl& control, const http::Request& request) {
+    TRY(http::check_parameters(request, {"match[]", "start", "end"}));
     const std::vector<model::Matchers> selectors = TRY(match_params(request));
     if (selectors.empty()) return make_error(Code::invalid, "no match[] parameter provided");
     const model::TimeRange range = TRY(range_params(request));
     if (range.from_ms >= range.to_ms) return make_error(Code::invalid, "end timestamp must not be before start time");
+    if (is_implausible(range.from_ms) || is_implausible(range.to_ms))
+        return make_error(Code::invalid, "start and end are in seconds, not in milliseconds or nanoseconds");
     const auto has_series = [&](const model::Matchers& matchers) {
         return control.has_series(request.identity.tenant, matchers, range);
     };

@@ -135,7 +135,7 @@ std::string log_lines(loki::DeletedLines& deleted, const queue::Record& record, 
     std::string out;
     for (const model::LogLines::Stream& stream : lines->streams) {
         for (const model::LogLines::Line& line : lines->lines_of(stream)) {
-            if (loki::DeletedLines::covers(*deletions, model::LabelsView(stream.labels), line)) continue;
+            if (loki::DeletedLines::covers(*deletions, model::LabelsView(stream.labels), *lines, line)) continue;
             JsonWriter json;
             json.begin_object().field("_time", time_text(line.time_ns)).field("_msg", line.text);
             std::set<std::string_view> names = {"", "_time", "_msg"};  // "" is the tenant

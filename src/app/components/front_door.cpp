@@ -4,7 +4,6 @@
 #include "app/exposure.h"
 #include "app/memory.h"
 #include "app/public_url.h"
-#include "app/service_manager.h"
 #include "app/tls.h"
 #include "app/web_files.h"
 #include "audit/requests.h"
@@ -14,6 +13,8 @@
 #include "http/grpc.h"
 #include "http/url_parts.h"
 #include "net/wildcard.h"
+
+#include <unistd.h>
 
 namespace belfry::app {
 namespace {
@@ -168,8 +169,8 @@ std::string FrontDoorComponent::local_url() const {
 std::string FrontDoorComponent::login_link() const {
     std::string link = local_url() + (shared_.config.forward.only ? "/status" : "/");
     if (is_authentication_off()) return link;
-    // Whoever can query collected logs could use the link. With provisioned keys, nobody needs one.
-    if (is_output_collected() || !shared_.config.auth.admin_key_file.empty()) return link;
+    // Output that is not a terminal is a log, whose readers could use the link. With provisioned keys, nobody needs one.
+    if (::isatty(STDOUT_FILENO) != 1 || !shared_.config.auth.admin_key_file.empty()) return link;
     const Result<std::string> token = catalog_.sessions().make_login_token(std::string(ADMIN));
     if (token.ok()) return link + "#t=" + *token;
     if (shared_.cluster != nullptr && may_pass(token.error().code)) return link;  // another node leads

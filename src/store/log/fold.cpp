@@ -94,7 +94,7 @@ class LogStoreImpl::PartWriter {
         auto lines = std::make_unique<model::LogLines>();
         if (const Status decoded = read_line_block(bytes, *lines); !decoded) return skip(decoded.error());
         for (const model::LogLines::Line& line : lines->lines) {
-            if (line.time_ns < kept_from_ns_ || erased.contain(line)) continue;
+            if (line.time_ns < kept_from_ns_ || erased.contain(*lines, line)) continue;
             waiting_.push_back({lines.get(), &line});
             waiting_bytes_ += line.text.size();
             for (const model::Label& field : lines->metadata_of(line))

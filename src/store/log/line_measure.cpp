@@ -130,7 +130,7 @@ Status LineScan::read_filtered(const Part& part, std::string_view bytes, size_t 
         if (is_unwanted(verdicts[i])) continue;
         const Verdict& verdict = verdicts[i];
         reading.sample = {verdict.value, verdict.series};
-        if (needs_texts && !is_wanted(part, lines.lines[i], from_ns)) continue;
+        if (needs_texts && !is_wanted(part, lines, lines.lines[i], from_ns)) continue;
         if (verdict.kind == Verdict::unknown) {
             const model::LogLines::Line& line = lines.lines[i];
             TRY(numbers.charge_periodically());
@@ -163,7 +163,7 @@ Status LineScan::read_columns(const Part& part, std::span<const LogEpoch::Piece>
     model::LinePredicate::Reading reading;
     for (const LogEpoch::Piece& piece : pieces)
         for (const model::LogLines::Line& line : piece.lines()) {
-            if (!is_wanted(part, line, from_ns)) continue;
+            if (!is_wanted(part, *piece.request, line, from_ns)) continue;
             if (scan_.predicate != nullptr) TRY(numbers.charge_periodically());
             const bool is_accepted =
                 scan_.predicate == nullptr ||

@@ -193,10 +193,13 @@ Status LineScan::find_parts() {
     return memory_.grow_to(parts_.size() * sizeof(Part));
 }
 
-bool LineScan::is_wanted(const Part& part, const model::LogLines::Line& line, int64_t from_ns) const {
+bool LineScan::is_wanted(const Part& part,
+                         const model::LogLines& lines,
+                         const model::LogLines::Line& line,
+                         int64_t from_ns) const {
     if (line.text.empty() && !scan_.contained_in_any_case.empty()) return false;  // also if the search left it out
     return line.time_ns >= from_ns && line.time_ns < scan_.to_ns && contains_all(line.text, scan_.contained) &&
-           !part.erased.contain(line);
+           !part.erased.contain(lines, line);
 }
 
 std::string LineScan::name_of(const Part& part) {
@@ -243,7 +246,7 @@ Status LineScan::decode(const Part& part, std::string_view bytes, size_t lane, O
     for (size_t i = 0; i < out.block.lines.size(); ++i) {
         const model::LogLines::Line& line = out.block.lines[i];
         const bool is_accepted = verdicts.empty() || !is_unwanted(verdicts[i]);
-        if (is_accepted && is_wanted(part, line, from_ns)) out.lines.push_back({&out.block, &line});
+        if (is_accepted && is_wanted(part, out.block, line, from_ns)) out.lines.push_back({&out.block, &line});
     }
     return {};
 }
@@ -314,7 +317,7 @@ Status LineScan::open(Part& part, bool newest_first) {
     } else {
         for (const LogEpoch::Piece& piece : part.pieces)
             for (const model::LogLines::Line& line : piece.lines())
-                if (is_wanted(part, line, from_ns)) open.lines.push_back({piece.request.get(), &line});
+                if (is_wanted(part, *piece.request, line, from_ns)) open.lines.push_back({piece.request.get(), &line});
         std::stable_sort(open.lines.begin(), open.lines.end(),
                          [](const auto& a, const auto& b) { return a.line->time_ns < b.line->time_ns; });
     }

@@ -139,7 +139,10 @@ class LineScan {
     [[nodiscard]] Status measure_periods(const Part& part,
                                          std::span<const LinePeriod> periods,
                                          const LogStore::VisitExtent& visit) const;
-    [[nodiscard]] bool is_wanted(const Part& part, const model::LogLines::Line& line, int64_t from_ns) const;
+    [[nodiscard]] bool is_wanted(const Part& part,
+                                 const model::LogLines& lines,
+                                 const model::LogLines::Line& line,
+                                 int64_t from_ns) const;
     [[nodiscard]] static bool give_next(Part& part, const LogStore::Visit& visit);
     [[nodiscard]] Status run_ordered(bool newest_first, const LogStore::Visit& visit);
 

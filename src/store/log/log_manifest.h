@@ -30,10 +30,10 @@ class ErasedTimes {
   public:
     void add(const codec::LogDeletion& deletion) { deletions_.push_back(&deletion); }
     [[nodiscard]] bool empty() const { return deletions_.empty(); }
-    [[nodiscard]] bool contain(const model::LogLines::Line& line) const {
+    [[nodiscard]] bool contain(const model::LogLines& lines, const model::LogLines::Line& line) const {
         return std::any_of(deletions_.begin(), deletions_.end(), [&](const codec::LogDeletion* one) {
             return one->from_ns <= line.time_ns && line.time_ns < one->to_ns &&
-                   codec::matches_all(one->filters, line.text);
+                   codec::matches_all(one->filters, line.text, lines.metadata_of(line));
         });
     }
     /// All lines between these times, inclusive, whatever their texts.

@@ -3,6 +3,7 @@
 #include "base/time_units.h"
 #include "store/log/stats.h"
 #include "store/log/store_impl.h"
+#include "store/shelf/rule_match.h"
 
 #include <cmath>
 #include <map>
@@ -206,10 +207,10 @@ LogStoreStatus LogStoreImpl::status() const {
 
 int64_t LogStoreImpl::kept_from_ns(std::string_view tenant, model::LabelsView stream, int64_t now_ms) const {
     for (const LogRetentionRule& rule : options_.config.retention_rules) {
-        const bool matches = (rule.tenant.empty() || rule.tenant == tenant) &&
-                             std::all_of(rule.streams.begin(), rule.streams.end(),
-                                         [&](const model::Matcher& m) { return m.matches(stream.get(m.name())); });
-        if (matches) return ns_of_ms(now_ms - rule.keep_ms);
+        if (!rule.tenant.empty() && rule.tenant != tenant) continue;
+        const RuleMatch match = match_rule(rule.streams, stream);
+        if (match == RuleMatch::yes) return ns_of_ms(now_ms - rule.keep_ms);
+        if (match == RuleMatch::unidentified) break;  // the rule may be meant to protect the stream from later ones
     }
     return std::numeric_limits<int64_t>::min();
 }

@@ -47,6 +47,9 @@ Result<RetentionRule> read_retention(const RawTable& table) {
     RetentionRule rule;
     TRY(read_rule(table, rule.series, {{"keep", &rule.keep_ms}}));
     if (rule.keep_ms < HOUR) return make_error(Code::invalid, "a rule in metric.retention needs keep, at least 1h");
+    if (table.size() == 1)
+        return make_error(Code::invalid,
+                          "a rule in metric.retention needs match or tenant; match = \"{{}}\" selects all series");
     return rule;
 }
 

@@ -179,7 +179,7 @@ Status MetricStoreImpl::rewrite_span(const MetricView& v, const KeepPlan& plan, 
         std::set<int64_t> wanted;
         int64_t finest_ms = 0;
         for (const DownsampleRule& rule : options_.config.downsample_rules) {
-            if (!is_due(rule, plan.last_day, 0) || !rule.series.accepts(tenant, labels)) continue;
+            if (!is_due(rule, plan.last_day, 0) || rule.series.test(tenant, labels) != RuleMatch::yes) continue;
             wanted.insert(rule.to_ms);
             if (is_due(rule, plan.last_day, rule.keep_raw_ms)) finest_ms = std::max(finest_ms, rule.to_ms);
         }

@@ -2,17 +2,16 @@
 
 namespace belfry::store {
 
-bool KeepMatch::accepts(std::string_view of_tenant, model::LabelsView labels) const {
-    if (!tenant.empty() && tenant != of_tenant) return false;
-    return std::all_of(matchers.begin(), matchers.end(),
-                       [&](const model::Matcher& m) { return m.matches(labels.get(m.name())); });
+RuleMatch KeepMatch::test(std::string_view of_tenant, model::LabelsView labels) const {
+    return tenant.empty() || tenant == of_tenant ? match_rule(matchers, labels) : RuleMatch::no;
 }
 
 const RetentionRule* retention_rule(const std::vector<RetentionRule>& rules,
                                     std::string_view tenant,
                                     model::LabelsView labels) {
     for (const RetentionRule& rule : rules) {
-        if (rule.series.accepts(tenant, labels)) return &rule;
+        const RuleMatch match = rule.series.test(tenant, labels);
+        if (match != RuleMatch::no) return match == RuleMatch::yes ? &rule : nullptr;
     }
     return nullptr;
 }

@@ -2,6 +2,7 @@
 
 #include "model/labels.h"
 #include "model/matcher.h"
+#include "store/shelf/rule_match.h"
 
 #include <cstdint>
 #include <string>
@@ -18,7 +19,7 @@ struct KeepMatch {
     model::Matchers matchers;  // none: every series
 
     /// `labels` with or without the tenant label.
-    [[nodiscard]] bool accepts(std::string_view of_tenant, model::LabelsView labels) const;
+    [[nodiscard]] RuleMatch test(std::string_view of_tenant, model::LabelsView labels) const;
     friend bool operator==(const KeepMatch&, const KeepMatch&) = default;
 };
 
@@ -40,7 +41,8 @@ struct DownsampleRule {
     friend bool operator==(const DownsampleRule&, const DownsampleRule&) = default;
 };
 
-/// The place of the rule that decides how long the series is kept, or nothing.
+/// The place of the rule that decides how long the series is kept, or nothing. Later rules do not apply to a series that
+/// an earlier one accepts without identifying it, because that rule may be meant to protect it.
 [[nodiscard]] const RetentionRule* retention_rule(const std::vector<RetentionRule>& rules,
                                                   std::string_view tenant,
                                                   model::LabelsView labels);

@@ -66,8 +66,8 @@ TEST_CASE("lines are deleted by the labels of their source and by time, and dele
 TEST_CASE("a misspelled label deletes nothing") {
     Fixture f;
     const auto status = [&](const char* query) { return f.call("POST", {{"query", query}, {"start", "1"}}).status; };
-    for (const char* query :
-         {R"({evn!="prod"})", R"({env=~".*"})", R"({app="a", evn!="prod"})", R"({app="a", evn=""})"})
+    for (const char* query : {R"({evn!="prod"})", R"({env=~".*"})", R"({app="a", evn!="prod"})", R"({app="a", evn=""})",
+                              R"({app="a", env!="production"})"})
         CHECK_MESSAGE(status(query) == 400, query);
     CHECK(f.erased.empty());
     for (const char* query : {R"({app="a", env!="prod"})", R"({app=~".+"})", R"({app="gone", env!="prod"})"})
@@ -75,9 +75,11 @@ TEST_CASE("a misspelled label deletes nothing") {
 }
 
 TEST_CASE("the line filters of a deletion select the lines that a query would, also after decoding its record") {
-    const std::pair<std::string, std::string> cases[] = {{R"(|= "a.c")", "100"},        {R"(|~ "a.c")", "110"},
-                                                         {R"(!= "a.c" or "x")", "010"}, {R"(!~ "(?i)^ABC")", "101"},
-                                                         {R"(|= "c" != "b")", "100"},   {R"(|= "")", "111"}};
+    const std::pair<std::string, std::string> cases[] = {{R"(|= "a.c")", "100"},          {R"(|~ "a.c")", "110"},
+                                                         {R"(!= "a.c" or "x")", "010"},   {R"(!~ "(?i)^ABC")", "101"},
+                                                         {R"(|= "c" != "b")", "100"},     {R"(|~ "^$|x")", "001"},
+                                                         {R"(| user="a.c")", "100"},      {R"(| user=~"a.c|b")", "110"},
+                                                         {R"(| user!="" |= "b")", "010"}, {R"(| usr="abc")", "000"}};
     for (const auto& one : cases) {
         CAPTURE(one.first);
         Fixture f;
@@ -85,8 +87,10 @@ TEST_CASE("the line filters of a deletion select the lines that a query would, a
         const auto decoded = codec::decode_if_log_deletion(codec::encode_log_deletion("default", f.erased.at(0)));
         REQUIRE(decoded);
         std::string selected;
-        for (const char* text : {"\xff\na.c", "abc", "x"})
-            selected += codec::matches_all(decoded->deletion->filters, text) ? '1' : '0';
+        for (const auto& [text, user] : {std::pair{"\xff\na.c", "a.c"}, {"abc", "abc"}, {"x", "xa.c"}}) {
+            const model::Label metadata[] = {{"user", user}};
+            selected += codec::matches_all(decoded->deletion->filters, text, metadata) ? '1' : '0';
+        }
         CHECK(selected == one.second);
         CHECK(JsonView::parse(f.call("GET", {}).body)->at(0).string_or("query", "") == R"({app="a"} |= "[redacted]")");
     }
@@ -102,13 +106,18 @@ TEST_CASE("only a deletion with line filters has the coding that older binaries 
 
 TEST_CASE("a deletion that would take more than it says is refused") {
     Fixture f;
-    for (const char* query : {"{}", "", R"({app="a"} | json)", R"({app="a"} | user="x")", R"({app="a"} |> "<_>x")",
+    for (const char* query : {"{}", "", R"({app="a"} | json)", R"({app="a"} | user!="x")", R"({app="a"} | user="")",
+                              R"({app="a"} | env="prod")", R"({app="a"} | n > 1)", R"({app="a"} |= "")",
+                              R"({app="a"} |~ "x|")", R"({app="a"} |= "x" or "")", R"({app="a"} |> "<_>x")",
                               R"({app="a"} |= ip("10.0.0.1"))", R"(rate({app="a"}[5m]))"}) {
         CAPTURE(query);
         CHECK(f.call("POST", {{"query", query}, {"start", "1"}}).status == 400);
     }
     CHECK(f.call("POST", {{"query", R"({app="a"})"}}).status == 400);
     CHECK(f.call("POST", {{"query", R"({app="a"})"}, {"start", "5"}, {"end", "4"}}).status == 400);
+    for (const auto& extra :
+         {std::pair<std::string, std::string>{"end", ""}, {"to", "2"}, {"tenant", "t"}, {"start", "3"}})
+        CHECK_MESSAGE(f.call("POST", {{"query", R"({app="a"})"}, {"start", "1"}, extra}).status == 400, extra.first);
     CHECK(f.erased.empty());
 }
 

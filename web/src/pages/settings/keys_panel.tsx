@@ -11,6 +11,7 @@ import { Waiting } from '../../parts/waiting.tsx';
 import { useAsk } from '../../state/live.ts';
 import { serverNow } from '../../state/time.ts';
 import { toast } from '../../state/toast.ts';
+import { accessChanges, reloadAccess } from './access_changes.ts';
 
 /** In the API, an editor key is a read key with the permission `editor`. */
 type KeyRole = Scope | 'editor';
@@ -32,7 +33,7 @@ const PERMISSIONS = ['pxl-payloads', 'pxl-trace', 'pxl-export'];
 const DAY_MS = 86_400_000;
 
 export function KeysPanel({ may }: { may: boolean }) {
-  const [turn, setTurn] = useState(0),
+  const turn = accessChanges.value,
     [made, setMade] = useState<{ name: string; key: string } | null>(null),
     [revoking, setRevoking] = useState<ApiKey | null>(null);
   const [name, setName] = useState(''),
@@ -58,7 +59,7 @@ export function KeysPanel({ may }: { may: boolean }) {
           setMade({ name: name.trim(), key: k.key });
           setName('');
           setGranted([]);
-          setTurn((n) => n + 1);
+          reloadAccess();
         },
         (x) => toast({ kind: 'error', text: 'The key could not be created', detail: messageOf(x) }),
       )
@@ -69,7 +70,7 @@ export function KeysPanel({ may }: { may: boolean }) {
     revokeKey(k.id).then(
       () => {
         toast({ kind: 'ok', text: `Key “${k.name}” revoked` });
-        setTurn((n) => n + 1);
+        reloadAccess();
       },
       (x) => toast({ kind: 'error', text: 'Could not revoke the key', detail: messageOf(x) }),
     );
@@ -150,7 +151,7 @@ export function KeysPanel({ may }: { may: boolean }) {
             </div>
           )}
           {l.error && !l.data ? (
-            <Fault l={l} what="the keys" again={() => setTurn((n) => n + 1)} />
+            <Fault l={l} what="the keys" again={reloadAccess} />
           ) : !l.data ? (
             <Waiting rows={2} what="the keys" sinceMs={l.sinceMs} />
           ) : l.data.length === 0 ? (
@@ -187,7 +188,10 @@ export function KeysPanel({ may }: { may: boolean }) {
                         {SCOPES.find(([v]) => v === roleOf(k))?.[1] ?? k.scope}
                         {k.permissions?.filter((p) => p !== 'editor').map((p) => ', ' + p)}
                       </td>
-                      <td class="dim only-l">{k.created_ms ? ago(k.created_ms, now) : '–'}</td>
+                      <td class="dim only-l">
+                        {k.created_ms ? ago(k.created_ms, now) : '–'}
+                        {k.created_by && ` by ${k.created_by}`}
+                      </td>
                       <td class="dim" data-head="Last used">
                         {k.last_used_ms ? ago(k.last_used_ms, now) : 'never'}
                       </td>

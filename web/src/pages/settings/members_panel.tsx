@@ -15,6 +15,7 @@ import { Ask, Fld } from '../../parts/ask.tsx';
 import { Copyable } from '../../parts/copyable.tsx';
 import { useAsk } from '../../state/live.ts';
 import { serverNow } from '../../state/time.ts';
+import { accessChanges, reloadAccess } from './access_changes.ts';
 import { ListPanel, report } from './list_panel.tsx';
 
 const roleTitle = (role: string): string => TENANT_ROLES[role as TenantRole]?.title ?? role;
@@ -40,10 +41,10 @@ function RoleSelect(props: { label: string; roles: string[]; onPick: (role: Tena
 }
 
 export function MembersPanel() {
-  const [turn, setTurn] = useState(0),
+  const turn = accessChanges.value,
     [removing, setRemoving] = useState('');
   const loaded = useAsk(listMembers, [turn]).value,
-    reload = (): void => setTurn((n) => n + 1);
+    reload = reloadAccess;
   return (
     <ListPanel
       title="Members"
@@ -134,11 +135,11 @@ function InviteDialog(props: {
 }
 
 export function InvitationsPanel() {
-  const [turn, setTurn] = useState(0),
+  const turn = accessChanges.value,
     [inviting, setInviting] = useState(false),
     [created, setCreated] = useState<CreatedInvitation | null>(null);
   const loaded = useAsk(listInvitations, [turn, created]).value,
-    reload = (): void => setTurn((n) => n + 1);
+    reload = reloadAccess;
   const invitations = loaded.data?.invitations;
   return (
     <ListPanel

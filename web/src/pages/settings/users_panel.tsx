@@ -12,14 +12,15 @@ import { Waiting } from '../../parts/waiting.tsx';
 import { useAsk } from '../../state/live.ts';
 import { serverNow } from '../../state/time.ts';
 import { toast } from '../../state/toast.ts';
+import { accessChanges, reloadAccess } from './access_changes.ts';
 
 type Open = null | { what: 'add' } | { what: 'edit' | 'remove'; user: User };
 
 export function UsersPanel({ may }: { may: boolean }) {
-  const [turn, setTurn] = useState(0),
+  const turn = accessChanges.value,
     [open, setOpen] = useState<Open>(null),
     l = useAsk(may ? listUsers : null, [turn, may]).value,
-    again = (): void => setTurn((n) => n + 1),
+    again = reloadAccess,
     now = serverNow(),
     roles = l.data?.roles ?? [];
   return (
