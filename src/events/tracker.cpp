@@ -220,6 +220,11 @@ void Tracker::expire() {
         service.history.expire_processes(now_ms);
 }
 
+bool Tracker::has_demo() const {
+    return std::ranges::any_of(services_,
+                               [](const auto& service) { return service.first.starts_with(DEMO_ID_PREFIX); });
+}
+
 void Tracker::remove_demo() {
     remove_services([](const std::string& id, const Service&) { return id.starts_with(DEMO_ID_PREFIX); });
     groups_.remove_if([](const ErrorGroup& group) { return group.service.environment == model::DEMO_ENVIRONMENT; });

@@ -28,6 +28,7 @@ class Tracker {
     void expire();
     /// Forgets the versions and error groups of the demo.
     void remove_demo();
+    [[nodiscard]] bool has_demo() const;
 
     // Any thread.
     /// An event that was detected elsewhere, for the next step.

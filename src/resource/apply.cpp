@@ -234,6 +234,18 @@ class Planner {
                report_fields(target, {{"name", fmt::format("must be written as '{}'", stored_name)}});
     }
 
+    [[nodiscard]] bool is_incomplete(const std::string& file) const {
+        return std::ranges::count(request_.incomplete_files, file) > 0;
+    }
+
+    /// Some editors never write a final newline, so only a file that has lost it is suspect.
+    [[nodiscard]] bool may_be_cut_short(const Target& target) const {
+        const std::string& file = request_.resources[*target.index].file;
+        const size_t next = *target.index + 1;
+        const bool is_last = next == request_.resources.size() || request_.resources[next].file != file;
+        return is_last && target.owner->file == file && target.owner->was_file_complete && is_incomplete(file);
+    }
+
     Status save(Target& target) {
         const Kind& kind = *target.kind;
         Draft draft = transaction_.draft(target.author, target.before);
@@ -254,6 +266,12 @@ class Planner {
                 return make_error(Code::conflict,
                                   "it belongs to set '{}' of tenant {} ({}); use --force to take it over", owner->set,
                                   owner->set_tenant, owner->file);
+            if (wanted != owner->fingerprint && may_be_cut_short(target))
+                return make_error(
+                    Code::conflict,
+                    "{} now ends within a line, so it may be truncated; restore it, or if it is complete, "
+                    "end it with a newline",
+                    owner->file);
             if (current != owner->fingerprint && current != wanted) {
                 if (wanted != owner->fingerprint)
                     return make_error(Code::conflict,
@@ -273,7 +291,8 @@ class Planner {
             target.outcome = difference(references(target), kind, before, after, true);
         }
         if (request_.set.empty()) return {};
-        const OwnerRecord record{request_.set, caller_.tenant, request_.resources[*target.index].file, wanted};
+        const std::string& file = request_.resources[*target.index].file;
+        const OwnerRecord record{request_.set, caller_.tenant, file, wanted, !is_incomplete(file)};
         return transaction_.add({record.to_document(draft.document)});
     }
 
@@ -300,7 +319,7 @@ class Planner {
             keep_manual_edit(target);
             return {};
         }
-        if (!target.index && target.owner && std::ranges::count(request_.incomplete_files, target.owner->file) > 0)
+        if (!target.index && target.owner && is_incomplete(target.owner->file))
             return make_error(Code::conflict,
                               "{} is empty or ends within a line, so it may be truncated; restore it, or if it is "
                               "complete, end it with a newline or write [] for no resources",

@@ -7,7 +7,7 @@ namespace {
 
 OwnerRecord read_owner_record(const JsonView& json) {
     return {json.string_or("set", ""), json.string_or("set_tenant", ""), json.string_or("file", ""),
-            json.string_or("fingerprint", "")};
+            json.string_or("fingerprint", ""), json.bool_or("was_file_complete", false)};
 }
 
 }  // namespace
@@ -32,6 +32,7 @@ catalog::Document OwnerRecord::to_document(const catalog::Document& resource) co
     JsonWriter json;
     json.begin_object().field("set", set).field("set_tenant", set_tenant).field("file", file);
     json.field("fingerprint", fingerprint).field("created_ms", resource.created_ms);
+    json.field("was_file_complete", was_file_complete);
     return {std::string(KIND), id_for(resource), resource.tenant, "", json.end_object().take()};
 }
 

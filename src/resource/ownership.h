@@ -15,7 +15,8 @@ struct OwnerRecord {
     std::string set;
     std::string set_tenant;  // of whoever applied it; an admin's set can span tenants
     std::string file;
-    std::string fingerprint;  // of what was applied
+    std::string fingerprint;         // of what was applied
+    bool was_file_complete = false;  // it ended with a newline
 
     /// "document kind/tenant/document ID".
     [[nodiscard]] static std::string id_for(const catalog::Document& resource);

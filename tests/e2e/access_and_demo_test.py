@@ -1,4 +1,5 @@
 """The command line on its own machine, keys, login links, and the demo from its start to its removal."""
+import contextlib
 import json
 import os
 import subprocess
@@ -6,7 +7,7 @@ import time
 
 from cluster_test import wait
 from entities_test import listed
-from harness import BINARY, Server, check
+from harness import BINARY, Failure, Server, check, until
 from releases_test import API, call
 
 
@@ -146,6 +147,22 @@ def test_the_demo_fills_an_hour_survives_kill_9_and_goes_without_trace():
             s.start()
         run(s, "demo")
         check(s.query('up{demo="true"}'), "and it can be started again")
+
+
+def test_a_restart_right_after_the_removal_leaves_no_errors_or_events_of_the_demo():
+    with Server() as s:
+
+        def remains():
+            return [path for path in ("errors", "events") if "belfry-demo" in json.dumps(call(s, "GET", API + path))]
+
+        run(s, "demo")
+        until("the demo has errors and events", lambda: len(remains()) == 2, 120, pause_s=0.5)
+        run(s, "demo", "--remove")
+        s.stop()
+        s.start()
+        with contextlib.suppress(Failure):  # on a slow machine, the removal can precede the stop
+            until("the stored ones are loaded", remains, 5)
+        until("they are gone", lambda: not remains(), 60, pause_s=0.5)
 
 
 def test_the_demo_leaves_real_data_with_its_label_or_names():

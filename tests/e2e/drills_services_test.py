@@ -146,7 +146,7 @@ def test_an_application_logs_panics_and_leaks_a_secret(site):
         {
             "Scheduled script found rows": r"panics returned \d+ rows",
             "Scheduled script is failing": "sizes",
-            "Secrets in traces": "shop sends secrets in db.url",
+            "Secrets in traces": "shop sends secrets in spans or logs",
         },
         within_s=420,
     )

@@ -170,6 +170,16 @@ TEST_CASE("an empty or truncated file prunes nothing") {
     CHECK(f.apply("kind: team\nname: dev\n", prune) == "unchanged dev;deleted ops;");
 }
 
+TEST_CASE("a file that has lost its final newline does not change its last resource") {
+    RegistryFixture f;
+    const std::string whole = "kind: dashboard\nname: d\ndashboard:\n  format: 1\n  panels: []\n  title: Orders\n";
+    f.service.add(api::dashboard_kind());
+    CHECK(f.apply(whole) == "created d;");
+    CHECK(f.apply(whole.substr(0, whole.size() - 3)).find("may be truncated") != std::string::npos);
+    CHECK(f.apply(whole.substr(0, whole.size() - 1)) == "unchanged d;");
+    CHECK(f.apply(whole.substr(0, whole.size() - 1) + " by day") == "updated d;");  // from an editor that writes none
+}
+
 TEST_CASE("an apply is planned again when a concurrent change overtakes it") {
     RegistryFixture f;
     f.service.add(api::dashboard_kind());

@@ -363,12 +363,14 @@ constexpr ReadyMade TABLE[] = {
      .watches = Watches::belfry,
      .name = "Secrets in traces",
      // the first find of a place is a new series, which has no increase
-     .expression = "((belfry_ingest_span_secret_places_total unless belfry_ingest_span_secret_places_total offset 10m)"
+     .expression = "sum by (service) ((belfry_ingest_span_secret_places_total"
+                   " unless belfry_ingest_span_secret_places_total offset 10m)"
                    " or increase(belfry_ingest_span_secret_places_total[10m])) > 0",
-     .summary = "{{ $labels.service }} sends secrets in {{ with $labels.attribute }}{{ . }}{{ else }}names or "
-                "messages{{ end }}; they are redacted",
-     .what_to_do = "Notify the owner of the service: other systems may store these values unredacted. To exempt a "
-                   "field from redaction, add it to span.secrets_kept."},
+     .severity = Severity::low,
+     .summary = "{{ $labels.service }} sends secrets in spans or logs; they are redacted",
+     .what_to_do = "Notify the owner of the service: other systems may store these values unredacted. The metric "
+                   "belfry_ingest_span_secret_places_total names the attributes. To exempt one from redaction, add it "
+                   "to span.secrets_kept."},
     {.key = "belfry_silent_sender",
      .watches = Watches::belfry,
      .name = "Belfry: samples stopped coming",

@@ -17,8 +17,6 @@ namespace belfry::api {
 namespace {
 
 constexpr std::string_view KIND = catalog::LogDeletionRecord::KIND;
-/// Listed instead of the line filters, which often quote the secret that was deleted.
-constexpr const char* HIDDEN_FILTERS = R"( |= "[redacted]")";
 constexpr size_t KEPT_MAX = 1'000;  // of all tenants
 constexpr int64_t SECOND_NS = 1'000'000'000;
 
@@ -121,6 +119,18 @@ Status check_fields(const codec::LogTextFilters& filters, const std::vector<mode
     return {};
 }
 
+/// Listed instead of the filters, which often quote the secret that was deleted.
+std::string hidden_filters(const codec::LogTextFilters& filters) {
+    std::string line, fields;
+    for (const codec::LogTextFilter& filter : filters) {
+        if (filter.field.empty())
+            line = R"( |= "[redacted]")";
+        else
+            fields += fmt::format(R"( | {}="[redacted]")", filter.field);
+    }
+    return line + fields;
+}
+
 Result<http::Response> erase(const LogDeletionParts& parts, const http::Request& request) {
     TRY(http::check_parameters(request,
                                {"query", "start", "end", "max_interval"}));  // Loki splits its work by the last
@@ -137,9 +147,9 @@ Result<http::Response> erase(const LogDeletionParts& parts, const http::Request&
     const Result<std::vector<model::Labels>> selected = streams(deletion.streams);
     if (selected.ok()) TRY(check_fields(deletion.filters, *selected));
     TRY(parts.erase(tenant, deletion));
-    const catalog::LogDeletionRecord record{
-        logql::print(deletion.streams) + (deletion.filters.empty() ? "" : HIDDEN_FILTERS), deletion.from_ns,
-        deletion.to_ns - 1, selected.ok() ? services_of(*selected) : std::nullopt};
+    const catalog::LogDeletionRecord record{logql::print(deletion.streams) + hidden_filters(deletion.filters),
+                                            deletion.from_ns, deletion.to_ns - 1,
+                                            selected.ok() ? services_of(*selected) : std::nullopt};
     catalog::Document document;
     document.kind = KIND;
     document.id = catalog::random_uuid();

@@ -33,6 +33,9 @@ Result<Remote> Remote::find(const config::CommandLine& line) {
             Code::unavailable,
             "the cluster node in {} is stopped or still starting; see its log, or query another node with --url",
             line.data_dir);
+    if (url.empty() && key.empty() && line.data_dir != config::CommandLine().data_dir)
+        return make_error(Code::unavailable, "no server is running on {}; start it, or query another one with --url",
+                          line.data_dir);
     if (url.empty()) url = DEFAULT_URL;
     if (auto parsed = http::parse_url(url); !parsed.ok()) return parsed.error();
     http::ClientOptions options{.base_url = url, .proxy = {.environment = http::ProxyEnvironment::automatic}};

@@ -212,6 +212,8 @@ void EventComponent::track(bool is_housekeeping) {
     std::string error;
     for (const Status& done : {tracker_->step(), write_gauges(), remove_demo(), erase_cleared_titles()})
         if (!done.ok()) error = done.error().message;
+    if (is_housekeeping && demo_removal_ms_ == INT64_MAX && tracker_->has_demo())  // a restart interrupted its removal
+        demo_removal_ms_ = shared_.clock.monotonic_ms() + 2 * events::ErrorCounter::HOLD_MS;
     const std::lock_guard lock(mutex_);
     if (std::exchange(store_error_, error).empty()) failing_since_ms_ = shared_.clock.monotonic_ms();
 }

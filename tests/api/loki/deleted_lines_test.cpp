@@ -24,7 +24,7 @@ TEST_CASE("a log deletion applies to the earlier records of its tenant, streams 
     CHECK(deleted.after("a", later).value().empty());
     CHECK(deleted.after("b", before).value().empty());
     const auto deletions = deleted.after("a", before).value();
-    CHECK(loki::DeletedLines::covers(deletions, model::Labels{{"app", "x"}}.view(), {.time_ns = 5}));
-    CHECK(!loki::DeletedLines::covers(deletions, model::Labels{{"app", "x"}}.view(), {.time_ns = 9}));
-    CHECK(!loki::DeletedLines::covers(deletions, model::Labels{{"app", "y"}}.view(), {.time_ns = 5}));
+    CHECK(loki::DeletedLines::covers(deletions, model::Labels{{"app", "x"}}.view(), {}, {.time_ns = 5}));
+    CHECK(!loki::DeletedLines::covers(deletions, model::Labels{{"app", "x"}}.view(), {}, {.time_ns = 9}));
+    CHECK(!loki::DeletedLines::covers(deletions, model::Labels{{"app", "y"}}.view(), {}, {.time_ns = 5}));
 }

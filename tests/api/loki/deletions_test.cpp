@@ -92,7 +92,9 @@ TEST_CASE("the line filters of a deletion select the lines that a query would, a
             selected += codec::matches_all(decoded->deletion->filters, text, metadata) ? '1' : '0';
         }
         CHECK(selected == one.second);
-        CHECK(JsonView::parse(f.call("GET", {}).body)->at(0).string_or("query", "") == R"({app="a"} |= "[redacted]")");
+        const std::string listed(JsonView::parse(f.call("GET", {}).body)->at(0).string_or("query", ""));
+        CHECK(model::Pattern::make(R"re(^\{app="a"\}( \|= "\[redacted\]"| \| use?r="\[redacted\]")+$)re")
+                  ->found_in(listed));
     }
 }
 

@@ -224,7 +224,7 @@ TEST_CASE("a command finds the server of its data directory, and never sends tha
     REQUIRE(local.write(dir.path(), "http://127.0.0.1:4711").ok());
     CHECK(Remote::find({.data_dir = dir.path()})->url() == "http://127.0.0.1:4711");
     CHECK(Remote::find({.url = "http://elsewhere:1", .data_dir = dir.path()})->url() == "http://elsewhere:1");
-    CHECK(Remote::find({.data_dir = dir.file("none")})->url() == "http://127.0.0.1:2353");
+    CHECK(Remote::find({.data_dir = dir.file("none")}).error().message.starts_with("no server is running on"));
     CHECK_FALSE(Remote::find({.url = "nonsense"}).ok());
 }
 

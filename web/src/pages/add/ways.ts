@@ -457,8 +457,8 @@ export const WAYS: readonly Way[] = [
         code: `echo "$(date +%s),attic,21.5" | \\\n  curl --data-binary @-${bearer(c)}${header(c)} \\\n  '${c.origin}/api/v1/import/csv?format=1:time:unix_s,2:label:room,3:metric:temperature'`,
       },
       {
-        text: 'JSON lines from any server that supports /api/v1/export:',
-        code: `curl -sg 'http://localhost:8428/api/v1/export?match[]=up' > up.jsonl\ncurl --data-binary @up.jsonl${bearer(c)}${header(c)} ${c.origin}/api/v1/import`,
+        text: 'JSON lines from any server that supports /api/v1/export. Set SOURCE to its URL:',
+        code: `curl -sg "$SOURCE/api/v1/export?match[]=up" > up.jsonl\ncurl --data-binary @up.jsonl${bearer(c)}${header(c)} ${c.origin}/api/v1/import`,
       },
     ],
   },
