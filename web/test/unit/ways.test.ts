@@ -84,7 +84,7 @@ test('CSV and JSON lines: a format for the columns, key and tenant', () => {
   );
   assert.equal(
     codes('files', plain)[1],
-    "curl -sg 'http://localhost:8428/api/v1/export?match[]=up' > up.jsonl\ncurl --data-binary @up.jsonl http://127.0.0.1:2353/api/v1/import",
+    'curl -sg "$SOURCE/api/v1/export?match[]=up" > up.jsonl\ncurl --data-binary @up.jsonl http://127.0.0.1:2353/api/v1/import',
   );
 });
 test('scraping: a flag for addresses, a key for the file of a Prometheus', () => {
