@@ -53,7 +53,8 @@ class Endpoint(http.server.ThreadingHTTPServer):
                 self.server.requests.append(request)
             body = (text() if callable(text) else text).encode()
             self.send_response(status)
-            self.send_header("Content-Type", "text/plain; version=0.0.4")
+            for name, value in self.server.headers.items():
+                self.send_header(name, value)
             self.send_header("Content-Length", str(len(body)))
             self.end_headers()
             self.wfile.write(body)
@@ -66,6 +67,7 @@ class Endpoint(http.server.ThreadingHTTPServer):
     def __init__(self, text="ok", host="127.0.0.1", tls=None):
         super().__init__((host, 0), self.Handler)
         self.text, self.status, self.requests = text, 200, []  # status None: it closes the connection
+        self.headers = {"Content-Type": "text/plain; version=0.0.4"}
         self.address = f"{host}:{self.server_port}"
         self.url = f"{'https' if tls else 'http'}://{self.address}"
         if tls:

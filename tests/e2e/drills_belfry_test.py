@@ -173,6 +173,7 @@ def test_the_alarm_database_is_locked(site):
 @drill()
 def test_a_forwarding_destination_rejects_the_key_and_then_goes_down(site):
     destination = Endpoint("")
+    destination.headers["Belfry-Server"] = "1"
     site.install("forward.to=" + destination.url, agent=False)
     for status, subjects in (401, {"Belfry: forwarding fails": "HTTP 401"}), (
         None,

@@ -368,9 +368,9 @@ constexpr ReadyMade TABLE[] = {
                    " or increase(belfry_ingest_span_secret_places_total[10m])) > 0",
      .severity = Severity::low,
      .summary = "{{ $labels.service }} sends secrets in spans or logs; they are redacted",
-     .what_to_do = "Notify the owner of the service: other systems may store these values unredacted. The metric "
-                   "belfry_ingest_span_secret_places_total names the attributes. To exempt one from redaction, add it "
-                   "to span.secrets_kept."},
+     .what_to_do =
+         "Search the service's spans and logs for [token], and notify its owner: other systems may store these "
+         "values unredacted. To exempt a field from redaction, add it to span.secrets_kept."},
     {.key = "belfry_silent_sender",
      .watches = Watches::belfry,
      .name = "Belfry: samples stopped coming",
