@@ -41,7 +41,9 @@ def run_lane(lane: Lane, make: tuple[str, ...], began: float) -> list[Phase]:
         start = time.monotonic()
         process = subprocess.Popen([*make, *goal.split()], stdin=subprocess.DEVNULL)
         _, status, usage = os.wait4(process.pid, 0)
-        phases.append(Phase(goal, status == 0, start - began, time.monotonic() - start, usage.ru_utime + usage.ru_stime))
+        phases.append(
+            Phase(goal, status == 0, start - began, time.monotonic() - start, usage.ru_utime + usage.ru_stime)
+        )
     return phases
 
 
