@@ -191,7 +191,6 @@ export { once, dist };
 if (process.argv[1] === fileURLToPath(import.meta.url)) {
   await once();
   if (process.argv.includes('--watch')) {
-    // Polled: Node 18 cannot watch folders in depth on Linux.
     const newest = () =>
       Math.max(
         ...[

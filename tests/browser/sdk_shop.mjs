@@ -10,12 +10,12 @@ const from = (client) => {
   [traces, logs, metrics] = ['otel-traces', 'logs', 'otel-metrics'].map(from),
   { defaultTextMapGetter, defaultTextMapSetter, ROOT_CONTEXT, SpanKind, SpanStatusCode, trace } =
     traces('api'),
-  { BasicTracerProvider, BatchSpanProcessor } = traces('sdk-trace-base'),
+  { BatchSpanProcessor, TracerProvider } = traces('sdk-trace'),
   { BatchLogRecordProcessor, LoggerProvider } = logs('sdk-logs'),
   { MeterProvider, PeriodicExportingMetricReader } = metrics('sdk-metrics'),
   { defaultResource, detectResources, resourceFromAttributes, serviceInstanceIdDetector } =
     traces('resources'),
-  { SeverityNumber } = logs('api-logs'),
+  { SeverityNumber } = logs('api'),
   propagator = new (traces('core').W3CTraceContextPropagator)(),
   base = process.argv[2],
   providers = [];
@@ -38,9 +38,9 @@ async function serve(name, route, handle) {
     points = new (metrics('exporter-metrics-otlp-proto').OTLPMetricExporter)({
       url: `${base}/v1/metrics`,
     }),
-    tracing = new BasicTracerProvider({
+    tracing = new TracerProvider({
       resource,
-      spanProcessors: [new BatchSpanProcessor(spans)],
+      spanProcessors: [new BatchSpanProcessor({ exporter: spans })],
     }),
     logging = new LoggerProvider({
       resource,

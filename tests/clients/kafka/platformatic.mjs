@@ -7,13 +7,6 @@ import {
   stringSerializers,
 } from '@platformatic/kafka';
 
-// the only thing that the client needs and Node 18 has not
-Promise.withResolvers ??= function () {
-  const out = {};
-  out.promise = new this((resolve, reject) => Object.assign(out, { resolve, reject }));
-  return out;
-};
-
 const bootstrapBrokers = [process.argv[2]];
 const admin = new Admin({ clientId: 'admin', bootstrapBrokers });
 await admin.createTopics({ topics: ['newer'], partitions: 2, replicas: 1 });

@@ -1,5 +1,5 @@
 // node otel.mjs BASE: a record by each exporter of OpenTelemetry's SDK for logs.
-import { SeverityNumber } from '@opentelemetry/api-logs';
+import { SeverityNumber } from '@opentelemetry/api';
 import { OTLPLogExporter as Grpc } from '@opentelemetry/exporter-logs-otlp-grpc';
 import { OTLPLogExporter as Json } from '@opentelemetry/exporter-logs-otlp-http';
 import { OTLPLogExporter as Proto } from '@opentelemetry/exporter-logs-otlp-proto';

@@ -7,7 +7,7 @@ import { OTLPTraceExporter as Json } from '@opentelemetry/exporter-trace-otlp-ht
 import { OTLPTraceExporter as Proto } from '@opentelemetry/exporter-trace-otlp-proto';
 import { ZipkinExporter } from '@opentelemetry/exporter-zipkin';
 import { resourceFromAttributes } from '@opentelemetry/resources';
-import { BasicTracerProvider, BatchSpanProcessor } from '@opentelemetry/sdk-trace-base';
+import { BatchSpanProcessor, TracerProvider } from '@opentelemetry/sdk-trace';
 
 const [transport, address] = process.argv.slice(2);
 let errors = 0;
@@ -27,9 +27,9 @@ const exporter = {
   zipkin: () => new ZipkinExporter({ url: `http://${address}/api/v2/spans` }),
   jaeger: () => new JaegerExporter({ endpoint: `http://${address}/api/traces` }),
 }[transport]();
-const provider = new BasicTracerProvider({
+const provider = new TracerProvider({
   resource: resourceFromAttributes({ 'service.name': 'shop', 'host.arch': 'test' }),
-  spanProcessors: [new BatchSpanProcessor(exporter)],
+  spanProcessors: [new BatchSpanProcessor({ exporter })],
 });
 const tracer = provider.getTracer('e2e.tracer', '1.2.3');
 

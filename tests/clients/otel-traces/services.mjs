@@ -4,15 +4,15 @@ import { createInterface } from 'node:readline';
 import { ROOT_CONTEXT, SpanKind, SpanStatusCode, trace } from '@opentelemetry/api';
 import { OTLPTraceExporter } from '@opentelemetry/exporter-trace-otlp-proto';
 import { resourceFromAttributes } from '@opentelemetry/resources';
-import { BasicTracerProvider, BatchSpanProcessor } from '@opentelemetry/sdk-trace-base';
+import { BatchSpanProcessor, TracerProvider } from '@opentelemetry/sdk-trace';
 
 class KeyError extends Error {
   name = 'KeyError';
 }
 
-const processor = new BatchSpanProcessor(
-    new OTLPTraceExporter({ url: `${process.argv[2]}/v1/traces`, timeoutMillis: 60_000 }),
-  ),
+const processor = new BatchSpanProcessor({
+    exporter: new OTLPTraceExporter({ url: `${process.argv[2]}/v1/traces`, timeoutMillis: 60_000 }),
+  }),
   tracers = new Map(),
   owed = new Map();
 
@@ -27,7 +27,7 @@ function tracerOf(key, { name = key, version = '1.4.0', environment = 'productio
   if (!tracers.has(id))
     tracers.set(
       id,
-      new BasicTracerProvider({
+      new TracerProvider({
         resource: resourceFromAttributes(attributes),
         spanProcessors: [processor],
       }).getTracer('drill'),

@@ -1,16 +1,23 @@
 // Sets up OpenTelemetry from the usual OTEL_* variables: node --import ./telemetry.mjs shop.mjs
 import { createInterface } from 'node:readline';
+import { context, propagation, trace } from '@opentelemetry/api';
+import { AsyncLocalStorageContextManager } from '@opentelemetry/context-async-hooks';
+import { W3CTraceContextPropagator } from '@opentelemetry/core';
 import { OTLPTraceExporter } from '@opentelemetry/exporter-trace-otlp-proto';
 import { HttpInstrumentation } from '@opentelemetry/instrumentation-http';
 import { IORedisInstrumentation } from '@opentelemetry/instrumentation-ioredis';
 import { detectResources, envDetector, processDetector } from '@opentelemetry/resources';
-import { BatchSpanProcessor, NodeTracerProvider } from '@opentelemetry/sdk-trace-node';
+import { BatchSpanProcessor, TracerProvider } from '@opentelemetry/sdk-trace';
 
-const provider = new NodeTracerProvider({
+const provider = new TracerProvider({
   resource: detectResources({ detectors: [envDetector, processDetector] }),
-  spanProcessors: [new BatchSpanProcessor(new OTLPTraceExporter({ keepAlive: false }))],
+  spanProcessors: [
+    new BatchSpanProcessor({ exporter: new OTLPTraceExporter({ keepAlive: false }) }),
+  ],
 });
-provider.register();
+trace.setGlobalTracerProvider(provider);
+context.setGlobalContextManager(new AsyncLocalStorageContextManager().enable());
+propagation.setGlobalPropagator(new W3CTraceContextPropagator());
 for (const instrumentation of [new HttpInstrumentation(), new IORedisInstrumentation()])
   instrumentation.setTracerProvider(provider);
 
