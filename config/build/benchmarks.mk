@@ -30,7 +30,7 @@ bench-peers: release $(BENCH_INPUTS_$(or $(B),metrics))
 build/peers/usr/sbin/nats-server: | $(PEERS)
 	@$(call unpack,build/peers,nats-server)
 build/bench/kafka-load: tests/bench/kafka_load.cpp | build/test-deps.stamp
-	@mkdir -p $(@D) && g++ -O2 -std=c++20 $< -lrdkafka -o $@
+	@mkdir -p $(@D) && g++ -O2 -std=c++23 $< -lrdkafka -o $@
 
 ## bench-nodes: a node's start with 10 GiB of log, and the pause of writes when the leader is killed, with a million series (ARGS="--gib 2")
 .PHONY: bench-nodes
@@ -43,14 +43,14 @@ NATS_VERSION := v2.15.3
 $(SDKS)/go/nats-server:
 	@GOBIN="$(CURDIR)/$(@D)" go install github.com/nats-io/nats-server/v2@$(NATS_VERSION)
 build/bench/nats-load: tests/bench/nats_load.cpp
-	@mkdir -p $(@D) && g++ -O2 -std=c++20 $< -o $@
+	@mkdir -p $(@D) && g++ -O2 -std=c++23 $< -o $@
 bench-kafka: release build/bench/kafka-load build/bench/nats-load $(SDKS)/kafka/.installed $(SDKS)/go/nats-server
 	@python3 tests/bench/peers/kafka.py $(ARGS)
 
 ## bench-alarms: a storm of 100,000 alarms to a webhook, the same with kill -9, sample to webhook; needs Go (ARGS="--alarms 20000")
 .PHONY: bench-alarms
 bench-alarms: release $(GO_PEERS)/prometheus $(GO_PEERS)/alertmanager
-	@mkdir -p build/bench && g++ -O2 -std=c++20 tests/bench/alarms/sink.cpp -o build/bench/alarm-sink
+	@mkdir -p build/bench && g++ -O2 -std=c++23 tests/bench/alarms/sink.cpp -o build/bench/alarm-sink
 	@PATH="$$PWD/$(GO_PEERS):$$PATH" BELFRY=build/release/belfry python3 tests/bench/alarms/storm.py $(ARGS)
 
 ## bench-history: time and peak memory of export and import at two sizes (ARGS="--scales 1 10")
@@ -69,7 +69,7 @@ bench-pxl: deps $(SDKS)/duckdb/.installed
 ## bench-capture: the CPU cost, drops, peak memory and script latency of eBPF capture, in a network namespace (ARGS="--rounds 5")
 .PHONY: bench-capture
 build/bench/capture-load: tests/bench/capture/load.cpp
-	@mkdir -p $(@D) && g++ -O2 -std=c++20 $< -o $@
+	@mkdir -p $(@D) && g++ -O2 -std=c++23 $< -o $@
 bench-capture: release build/bench/capture-load
 	@BELFRY=build/release/belfry python3 tests/bench/capture/run.py $(ARGS)
 	@BELFRY=build/release/belfry python3 tests/bench/capture/bodies.py
@@ -92,7 +92,7 @@ LIBRARY_PACKAGES := libprotozero-dev robin-map-dev libabsl-dev
 bench-libraries: deps
 	$(call install_packages,$(LIBRARY_PACKAGES),build/library-deps.stamp)
 	@mkdir -p build/release
-	@g++ -std=c++20 -O2 -w -Isrc $(THIRD_PARTY_INCLUDES) -include src/base/std.h tests/bench/libraries.cpp -o build/release/bench-libraries \
+	@g++ -std=c++23 -O2 -w -Isrc $(THIRD_PARTY_INCLUDES) -include src/base/std.h tests/bench/libraries.cpp -o build/release/bench-libraries \
 	  src/base/format_library.cpp src/base/hash.cpp -labsl_raw_hash_set -labsl_hash -pthread && build/release/bench-libraries
 
 # A benchmark's own loops and generators are optimized like the data path.
@@ -181,7 +181,7 @@ bench-shards-leader: release
 ##   the cost of span metrics, and every page at 30 and 90 days; needs Go
 .PHONY: bench-month
 build/bench/loadgen: tests/bench/peers/loadgen.cpp | build/deps.stamp
-	@mkdir -p $(@D) && g++ -O2 -std=c++20 $< -lsnappy -pthread -o $@
+	@mkdir -p $(@D) && g++ -O2 -std=c++23 $< -lsnappy -pthread -o $@
 bench-month: release test-deps build/bench/loadgen $(GO_PEERS)/victoria-metrics
 	@for signal in metrics logs traces derived pages; do BELFRY=build/release/belfry python3 -B tests/bench/month/$$signal.py || exit; done
 	@python3 -B tests/bench/month/metrics.py --peer $(GO_PEERS)/victoria-metrics

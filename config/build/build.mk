@@ -7,8 +7,12 @@ BIN := $(OUT)/belfry
 JOBS ?= $(shell bash config/build/jobs.sh)
 
 # Releases use $(CXX). The other builds prefer clang, which is more than twice as fast as g++ without optimization.
-CLANG ?= $(firstword $(notdir $(shell command -v clang++-19 clang++)) $(CXX))
-COMPILER := $(if $(filter release,$(BUILD)),$(CXX),$(CLANG) $(CLANG_CROSS))
+CLANG ?= $(firstword $(notdir $(shell command -v clang++-22 clang++)) $(CXX))
+# clang uses the standard library of $(CXX), which need not be the system's, because the unit tests link objects of both.
+gcc_directory = $(dir $(realpath $(shell PATH='$(PATH)' $(CXX) -print-file-name=$(1) 2>/dev/null)))
+GCC_LIBRARY = $(if $(findstring clang,$(CXX)),,--gcc-install-dir=$(call gcc_directory,libgcc.a))
+GCC_RUNTIME = -Wl,-rpath,$(call gcc_directory,libstdc++.so)
+COMPILER := $(if $(filter release,$(BUILD)),$(CXX),$(CLANG) $(if $(findstring clang,$(CLANG)),$(CLANG_CROSS) $(GCC_LIBRARY)))
 FAMILY := $(if $(findstring clang,$(shell $(COMPILER) --version 2>/dev/null)),clang,gcc)
 CCACHE := $(notdir $(shell command -v ccache))
 # locale: Python sets LC_CTYPE for its children, so a build that a test starts would miss every entry
@@ -37,11 +41,11 @@ HOT_release := -O2
 COLD_release := $(if $(IS_OPTIMIZED),-O2,-Og)
 FLAGS_dev := -g1
 SANITIZERS := -fsanitize=address,undefined
-# The coverage counters let the fuzzers share this tree. Unlike g++, clang 19 does not define the __SANITIZE_ macros.
-FLAGS_asan := -g1 -D__SANITIZE_ADDRESS__ $(SANITIZERS) -fno-sanitize-recover=undefined -fno-omit-frame-pointer -fsanitize-address-outline-instrumentation \
+# The coverage counters let the fuzzers share this tree.
+FLAGS_asan := -g1 $(SANITIZERS) -fno-sanitize-recover=undefined -fno-omit-frame-pointer -fsanitize-address-outline-instrumentation \
   -fsanitize-address-use-after-return=never -fsanitize-ignorelist=config/build/sanitizer_ignorelist.txt \
   -fsanitize-coverage=inline-8bit-counters,pc-table,trace-cmp -fsanitize-coverage-ignorelist=config/build/coverage_ignorelist.txt
-FLAGS_tsan := -g1 -ffunction-sections -fdata-sections -D__SANITIZE_THREAD__ -fsanitize=thread
+FLAGS_tsan := -g1 -ffunction-sections -fdata-sections -fsanitize=thread
 # Without optimization, ThreadSanitizer's code is slow enough for clients to time out.
 HOT_tsan := -O1
 # Source lines per unity unit. Large units build faster in total; small units rebuild faster after an edit.
@@ -50,16 +54,16 @@ UNIT_LINES := $(or $(UNIT_LINES_$(BUILD)),7000)
 
 WARNINGS := -Wall -Wextra -Wpedantic -Wconversion -Wshadow -Wold-style-cast -Wnon-virtual-dtor -Woverloaded-virtual \
   -Wno-missing-field-initializers
-# g++ 12 sees overflows in inlined std::string::replace that are not there (its bug 105651)
-WARNINGS_gcc := -Wno-stringop-overflow -Wno-restrict -Wno-stringop-overread -Wno-array-bounds -Wno-subobject-linkage
-# clang warns about more conversions and shadowing than g++, about TRY as a statement, and about std::stable_sort in libstdc++ 12
+# g++ sees overflows in inlined string and vector operations that are not there.
+WARNINGS_gcc := -Wno-stringop-overflow -Wno-stringop-overread -Wno-array-bounds -Wno-subobject-linkage
+# clang warns about more conversions and shadowing than g++, and about TRY as a statement.
 WARNINGS_clang := -Wno-sign-conversion -Wno-implicit-int-float-conversion -Wno-gnu-statement-expression-from-macro-expansion \
-  -Wno-shadow -Wno-bitwise-instead-of-logical -Wno-deprecated-declarations -Wno-unused-result
+  -Wno-shadow -Wno-bitwise-instead-of-logical -Wno-unused-result
 # Empty until `deps` has found the modules.
 system_flags = $(if $(IS_STATIC),,$(shell pkg-config --silence-errors $(1) $(SYSTEM_MODULES) 2>/dev/null))
 INCLUDES := -iquote . -Isrc -Itests $(THIRD_PARTY_INCLUDES) $(patsubst -I%,-isystem %,$(call system_flags,--cflags-only-I)) $(CROSS_INCLUDES)
 # Without fused multiply-add, queries return the same values on every architecture.
-COMPILE_FLAGS = -std=c++20 -pthread -pipe -ffp-contract=off $(ASSERTIONS) \
+COMPILE_FLAGS = -std=c++23 -pthread -pipe -ffp-contract=off $(ASSERTIONS) \
   $(FLAGS_$(BUILD)) $(FLAGS_$(BUILD)_$(FAMILY)) $(LEVEL) $(WARNINGS) $(WARNINGS_$(FAMILY)) $(INCLUDES) $(CPPFLAGS) $(CXXFLAGS)
 
 # The linker script puts each namespace's code together, so an idle server maps fewer pages of it.
@@ -71,7 +75,7 @@ LINK_asan := $(SANITIZERS)
 LINK_tsan := -fsanitize=thread -Wl,--wrap=syscall -x c config/build/tsan_close.c -x none
 # mold 1.10 writes packed relocations without the version that the loader asks for, so GNU ld links the released program
 MOLD := $(if $(CROSS),,$(shell command -v mold >/dev/null && echo -fuse-ld=mold))
-LINK = $(COMPILER) -pthread $(LINK_$(BUILD)) $(if $(filter release,$(BUILD)),,$(MOLD)) $(LDFLAGS)
+LINK = $(COMPILER) -pthread $(LINK_$(BUILD)) $(if $(filter release,$(BUILD)),,$(MOLD) $(GCC_RUNTIME)) $(LDFLAGS)
 # $(call archives,PATTERN): the -l flags of the static libraries that match
 archives = $(patsubst lib%.a,-l%,$(notdir $(wildcard $(LIBRARY_DIRECTORY)/lib$(1).a)))
 # libuv_a was renamed in 1.45. RE2 has needed Abseil since 2023.
@@ -177,11 +181,11 @@ $(BIN): $(PROGRAM_INPUTS) $(call record,$(BIN).inputs,$(LINK) $(OBJECTS) $(LDLIB
 .PHONY: compile_commands.json
 release dev asan tsan: compile_commands.json
 compile_commands.json: | build/deps.stamp
-	@python3 -B config/build/compile_commands.py $@ c++ -std=c++20 $(WARNINGS) $(WARNINGS_clang) $(INCLUDES) -include src/base/std.h
+	@python3 -B config/build/compile_commands.py $@ c++ -std=c++23 $(WARNINGS) $(WARNINGS_clang) $(INCLUDES) -include src/base/std.h
 
 # ------------------------------------------------------------------ eBPF
 # Each src/capture/**/NAME.bpf.c is compiled for the kernel's virtual machine and embedded as NAME.bpf.o.
-BPF_CLANG ?= $(firstword $(notdir $(shell command -v clang-19 clang)) clang)
+BPF_CLANG ?= $(firstword $(notdir $(shell command -v clang-22 clang)) clang)
 BPF_OBJECTS := $(patsubst src/%.c,$(OUT)/%.o,$(filter src/capture/%,$(shell find src -name '*.bpf.c')))
 # -g produces the BTF that CO-RE needs. The BPF target does not search the host's directory of <asm/...> headers.
 BPF_FLAGS = -target bpf -mcpu=v3 -O2 -g -fdebug-compilation-dir=. -Wall -Isrc -DBELFRY_ARCH_$(MACHINE) \

@@ -8,15 +8,22 @@ IS_STATIC := $(filter static,$(LIBRARIES))
 
 STATIC_PACKAGES := libsqlite3-dev liblmdb-dev libuv1-dev libnghttp2-dev libssl-dev zlib1g-dev libzstd-dev liblzma-dev libbz2-dev \
   libsnappy-dev liblz4-dev libre2-dev libyaml-dev libbpf-dev libelf-dev libc-ares-dev
-PACKAGES := g++ make git python3 ca-certificates $(STATIC_PACKAGES) nlohmann-json3-dev libcli11-dev doctest-dev libtomlplusplus-dev \
-  clang-19 ccache mold patch dpkg-dev debian-archive-keyring curl zstd $(CROSS_PACKAGES)
-DEV_PACKAGES := libclang-rt-19-dev llvm-19
+PACKAGES := libc6-dev make git ca-certificates $(STATIC_PACKAGES) nlohmann-json3-dev libcli11-dev doctest-dev libtomlplusplus-dev \
+  clang-22 ccache mold patch dpkg-dev debian-archive-keyring curl zstd $(CROSS_PACKAGES)
+DEV_PACKAGES := libclang-rt-22-dev llvm-22
 TEST_PACKAGES := chromium-headless-shell netcat-openbsd python3-monascaclient python3-monasca-statsd kcat python3-kafka python3-pip \
   librdkafka-dev e2fsprogs iproute2 nftables wget bind9-dnsutils openssl $(if $(shell grep -s bookworm /etc/os-release),ruby-jaeger-client)
-LINT_PACKAGES := clang-format-14 clang-tidy-14 black pyflakes3 mypy
+LINT_PACKAGES := clang-format-14 clang-tidy-22 black pyflakes3 mypy
 SUDO := $(shell [ "$$(id -u)" = 0 ] || echo sudo)
 # The pkg-config modules of LIBRARIES=system
 SYSTEM_MODULES := libbpf libelf yaml-0.1 sqlite3 lmdb libuv re2 snappy liblz4 openssl libzstd zlib liblzma libnghttp2 libcares fmt
+
+# Where the system's compiler, Python or Node.js is too old, `deps` installs a newer one here.
+TOOLCHAIN := $(CURDIR)/build/toolchain
+export PATH := $(TOOLCHAIN)/bin:$(subst $(TOOLCHAIN)/bin:,,$(PATH))
+# The source archive has the built web UI. A cross build also needs the host's tools.
+check_toolchain = CXX='$(if $(CROSS),g++,$(CXX))' $(if $(IS_STATIC),INSTALL_TO='$(TOOLCHAIN)') bash config/build/toolchain.sh gcc python \
+  $(if $(if $(IS_STATIC),,$(wildcard build/sources/web)),,node)
 
 ## deps: install the libraries and tools of the build with apt; with LIBRARIES=system, only list the missing ones
 .PHONY: deps dev-deps test-deps
@@ -28,8 +35,7 @@ test-deps: dev-deps build/test-deps.stamp
 ifdef IS_STATIC
 define install_packages
 @mkdir -p build
-@missing=$$(for p in $(1); do dpkg-query -W -f='$${Status}' $$p 2>/dev/null | grep -q 'install ok installed' || echo $$p; done; \
-  command -v node >/dev/null && command -v npm >/dev/null || echo nodejs npm); \
+@missing=$$(for p in $(1); do dpkg-query -W -f='$${Status}' $$p 2>/dev/null | grep -q 'install ok installed' || echo $$p; done); \
 if [ -n "$$missing" ]; then echo "installing:" $$missing; \
   command -v $(or $(SUDO),true) >/dev/null || { echo "sudo is not available. Run this as root, then run make again:" \
     "apt-get update && apt-get install --no-install-recommends" $$missing >&2; exit 1; }; \
@@ -55,6 +61,7 @@ $(call expire,lint-deps,$(LINT_PACKAGES))
 
 build/deps.stamp:
 	$(call install_packages,$(PACKAGES),$@)
+	@$(check_toolchain)
 build/dev-deps.stamp: | build/deps.stamp
 	$(call install_packages,$(DEV_PACKAGES),$@)
 build/test-deps.stamp: | build/dev-deps.stamp

@@ -8,7 +8,7 @@ PYTHON_FILES = $(call git_files,'*.py')
 SCRIPT_FILES = $(call git_files,'tests/*.mjs' 'tests/*.ts')
 PRETTIER := web/node_modules/.bin/prettier --config web/.prettierrc.json --ignore-path web/.prettierignore --log-level warn
 LINT_TOOLS := build/lint-deps.stamp web/node_modules/.package-lock.json
-CLANG_TIDY = python3 -B tests/tidy/lint.py --jobs $(JOBS) $(1) -- -std=c++20 $(INCLUDES) -include src/base/std.h -w
+CLANG_TIDY = python3 -B tests/tidy/lint.py --jobs $(JOBS) $(1) -- -std=c++23 $(GCC_LIBRARY) $(INCLUDES) -include src/base/std.h -w
 
 ## tidy: include layering, third-party headers, banned names and calls, file lengths, links in the manual
 .PHONY: tidy

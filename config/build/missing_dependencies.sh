@@ -11,14 +11,14 @@ if [ ! -e build/sources/web ]; then # only the source archive has the built web 
   for tool in node npm patch; do has $tool || missing+=("the program $tool"); done
 fi
 "${BPF_CLANG:-clang}" -target bpf -mcpu=v3 -x c -c /dev/null -o /dev/null 2>/dev/null ||
-  missing+=("clang 14 or later with the BPF target (set BPF_CLANG if it has another name)")
+  missing+=("clang with the BPF target (set BPF_CLANG if it has another name)")
 
 if has pkg-config; then
   for module; do pkg-config --exists "$module" || missing+=("the development files of $module"); done
 fi
 if has "${CXX##* }"; then
   for header in bzlib.h nlohmann/json.hpp CLI/CLI.hpp toml++/toml.h; do
-    echo "#include <$header>" | $CXX $CPPFLAGS $CXXFLAGS -std=c++20 -x c++ -M - >/dev/null 2>&1 || missing+=("the header $header")
+    echo "#include <$header>" | $CXX $CPPFLAGS $CXXFLAGS -std=c++23 -x c++ -M - >/dev/null 2>&1 || missing+=("the header $header")
   done
 fi
 

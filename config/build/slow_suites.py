@@ -13,7 +13,7 @@ from dataclasses import dataclass
 
 MARGIN_MINUTES = 2  # of the budget, for rounding and for what follows the suites
 TOOLCHAIN = tuple(
-    f"config/build/{name}" for name in "target.mk dependencies.mk third_party.mk patches/ build.mk".split()
+    f"config/build/{name}" for name in "target.mk dependencies.mk toolchain.sh third_party.mk patches/ build.mk".split()
 )
 
 

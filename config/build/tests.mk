@@ -27,7 +27,7 @@ test-objects: $(TEST_OBJECTS) $(SUPPORT_OBJECTS)
 $(OUT)/$(TEST_NAME): $(BUILT_LIBRARIES) $(OBJECTS) $(TEST_OBJECTS) $(SUPPORT_OBJECTS) $(OUT)/web.o \
   $(if $(TEST_OBJECTS),$(call record,$(OUT)/$(TEST_NAME).inputs,$(LINK) $(OBJECTS) $(TEST_OBJECTS) $(SUPPORT_OBJECTS) $(LDLIBS)))
 	@$(call progress,link $@)
-	@$(COMPILER) -pthread $(if $(filter release,$(BUILD)),,$(LINK_$(BUILD))) $(MOLD) -Wl,--gc-sections $(LDFLAGS) -o $@ $(filter %.o,$^) $(LDLIBS)
+	@$(COMPILER) -pthread $(if $(filter release,$(BUILD)),,$(LINK_$(BUILD))) $(MOLD) $(GCC_RUNTIME) -Wl,--gc-sections $(LDFLAGS) -o $@ $(filter %.o,$^) $(LDLIBS)
 
 # a table of every fuzzer's entry point, for the fuzz binary and for the unit test that replays the corpora
 $(OUT)/fuzz_targets.cpp: $(call record,$(OUT)/fuzzers,$(FUZZERS))

@@ -40,7 +40,7 @@ $(RAFT): config/build/third_party.mk | $(DOWNLOADS)/raft
 FMT := $(TP)/libfmt.a
 $(FMT): config/build/third_party.mk | $(DOWNLOADS)/fmtlib
 	@$(call progress,libfmt)
-	@mkdir -p $(@D) && $(CCACHE) $(CXX) -std=c++20 -DNDEBUG -O2 -w -ffunction-sections -fdata-sections $(HARDENING) $(THIRD_PARTY_INCLUDES) \
+	@mkdir -p $(@D) && $(CCACHE) $(CXX) -std=c++23 -DNDEBUG -O2 -w -ffunction-sections -fdata-sections $(HARDENING) $(THIRD_PARTY_INCLUDES) \
 	  -c $(DOWNLOADS)/fmtlib/src/format.cc -o $(@:.a=.o) && $(AR) rcs $@ $(@:.a=.o)
 
 RDKAFKA := $(TP)/librdkafka$(if $(IS_OPTIMIZED),-optimized)/src/librdkafka.a

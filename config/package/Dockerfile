@@ -2,6 +2,8 @@
 #   docker build -f config/package/Dockerfile --build-arg COMMIT=$(git rev-parse HEAD) -t belfry .
 FROM debian:12 AS build
 RUN apt-get update -q && apt-get install -q -y --no-install-recommends make git ca-certificates
+# make installs the compiler, Python and Node.js with it.
+COPY --from=mambaorg/micromamba:2 /bin/micromamba /usr/local/bin/
 COPY . /src
 # Docker's legacy builder does not read Dockerfile.dockerignore, and the host's build tree would claim that the
 # dependencies are installed.

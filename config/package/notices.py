@@ -24,13 +24,18 @@ def output(*command: str) -> str:
 
 def debian_libraries(packages: list[str], sysroot: Path | None) -> Iterator[Library]:
     """A cross build has the target's packages in its sysroot. The host has the same packages, with their notices."""
-    runtime = Path(output("g++", "-print-file-name=libstdc++.a")).resolve()
-    for package in (*packages, *HEADER_ONLY, output("dpkg-query", "-S", str(runtime)).split(":")[0]):
+    for package in (*packages, *HEADER_ONLY):
         fields = "${source:Package} ${source:Version}\n"
         name, version = output("dpkg-query", "-W", f"-f={fields}", package).split()[:2]
         for foreign in sysroot.glob(f"packages/{package}_*.deb") if sysroot else ():
             version = output("dpkg-deb", "--field", str(foreign), "Version")
         yield Library(name, version, Path("/usr/share/doc", package, "copyright").read_text(encoding="utf-8"))
+
+
+def compiler_runtime(compiler: str) -> Library:
+    """libstdc++ and libgcc. The compiler need not be Debian's, but it has the same license."""
+    notice = Path("/usr/share/doc/libstdc++6/copyright").read_text(encoding="utf-8")
+    return Library("gcc", output(*compiler.split(), "-dumpfullversion"), notice)
 
 
 def source_libraries(sources: Path) -> Iterator[Library]:
@@ -66,10 +71,11 @@ def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--sources", type=Path, required=True, help="the build's directory of downloaded sources")
     parser.add_argument("--sysroot", type=Path, help="of a cross build")
+    parser.add_argument("--gcc", default="g++", help="the compiler whose runtime libraries are linked")
     parser.add_argument("--versions", action="store_true")
     parser.add_argument("packages", nargs="*", help="the Debian packages of the static libraries")
     args = parser.parse_args()
-    packaged = debian_libraries(args.packages, args.sysroot) if args.packages else ()
+    packaged = (*debian_libraries(args.packages, args.sysroot), compiler_runtime(args.gcc)) if args.packages else ()
     libraries = sorted({*packaged, *source_libraries(args.sources), *web_libraries()})
     if args.versions:
         print("\n".join(f"{library.name} {library.version}" for library in libraries))

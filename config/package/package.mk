@@ -6,7 +6,7 @@ VERSION := $(shell sed -n 's/.*VERSION = "\(.*\)".*/\1/p' src/base/version.h)
 PKG := build/package$(ARCH_SUFFIX)
 RELEASE_NAME := belfry-$(VERSION)-linux-$(ARCH)
 # Prints the licenses of the libraries in the program, or with --versions their versions.
-NOTICES = python3 -B config/package/notices.py --sources $(DOWNLOADS) $(SYSROOT:%=--sysroot %) $(STATIC_PACKAGES) $(if $(ABSEIL),libabsl-dev)
+NOTICES = python3 -B config/package/notices.py --sources $(DOWNLOADS) $(if $(findstring clang,$(CXX)),,--gcc '$(CXX)') $(SYSROOT:%=--sysroot %) $(STATIC_PACKAGES) $(if $(ABSEIL),libabsl-dev)
 
 ## install: the program, its manual page, completions, license notices and a configuration below PREFIX (/usr/local); DESTDIR for packages
 .PHONY: install install-files package

@@ -230,8 +230,8 @@ class Planner {
         for (const std::string& warning : draft.warnings)
             result_.warnings.push_back({target.index, "", warning});
         const std::string stored_name = name_of(kind, draft.document);
-        return stored_name == target.name ||
-               report_fields(target, {{"name", fmt::format("must be written as '{}'", stored_name)}});
+        if (stored_name == target.name) return true;
+        return report_fields(target, {{"name", fmt::format("must be written as '{}'", stored_name)}});
     }
 
     [[nodiscard]] bool is_incomplete(const std::string& file) const {

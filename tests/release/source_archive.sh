@@ -11,13 +11,17 @@ if [ ! -e "$root.stamp" ]; then
     debootstrap --variant=minbase trixie "$root" "${DEBIAN_MIRROR:-http://deb.debian.org/debian}" >"$root.log"
     touch "$root.stamp"
 fi
-tests/release/in_root.sh "$root" "apt-get install -qq ${packages#sudo apt install} iproute2 >/dev/null"
+tests/release/in_root.sh "$root" "apt-get install -qq ${packages#sudo apt install} ca-certificates iproute2 >/dev/null"
 
 rm -rf "$root/source"
 mkdir "$root/source"
 tar -xf "$1" -C "$root/source" --strip-components=1
+# Debian 13's own compiler and Python are too old.
+tests/release/in_root.sh "$root" "PATH=/opt/toolchain/bin:\$PATH INSTALL_TO=/opt/toolchain bash /source/config/build/toolchain.sh gcc python &&
+    echo /opt/toolchain/gcc/lib >/etc/ld.so.conf.d/gcc.conf && ldconfig"
 cat >"$root/source/test.sh" <<SCRIPT
 set -eu
+export PATH=/opt/toolchain/bin:\$PATH
 cd /source
 make clean
 make install LIBRARIES=system CXX=$2 PREFIX=/usr DESTDIR=/source/installed

@@ -112,7 +112,6 @@ BANNED_CALLS = [
     (r"#include <iostream>", ["tests/"], "no iostream in src: it runs code before main and is slow to compile"),
     (r"\bstd::(cout|cerr|clog)\b", ["tests/"], "use the log, or stdio in app/cli"),
     (r"\b(using namespace std)\b", [], "no using namespace std"),
-    (r"\bstd::views::|\bstd::ranges::views?\b", [], "clang 14's tools cannot read range views"),
     (r"\b(strcpy|strcat|sprintf|gets|tmpnam|mktemp|rand|srand)\s*\(", [], "an unsafe or unseeded C function"),
     (r"\bsystem\s*\(|\bpopen\s*\(", [], "no shell: data from outside must never reach one"),
     (r"\bassert\s*\(", [], "INVARIANT is on in every build"),

@@ -11,7 +11,7 @@ from pathlib import Path
 sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "config" / "build"))
 import units  # noqa: E402
 
-LINTER = "clang-tidy-14"
+LINTER = "clang-tidy-22"
 # constants such as 30 * 60'000 are meant as they stand, and a unity unit includes .cpp files
 WITHOUT = "-bugprone-implicit-widening-of-multiplication-result,-bugprone-suspicious-include"
 UNITS = Path("build/lint")

@@ -30,8 +30,10 @@ Result<http::Response> serve_recording(const PxlParts& parts, const http::Reques
         query::Budget budget(parts.limits, parts.clock);
         Result<std::vector<fleet::NodeResponse>> others = fleet::read_all(*parts.fleet.start(task, budget));
         // Some may have begun to record, so the request succeeds and is audited.
-        nodes = others.ok() ? *std::move(others)
-                            : std::vector<fleet::NodeResponse>{{.name = "other nodes", .body = others.error()}};
+        if (others.ok())
+            nodes = *std::move(others);
+        else
+            nodes.push_back({.name = "other nodes", .body = others.error()});
     }
     if (task.includes_servers)
         nodes.push_back({.name = parts.metadata()->host_name, .body = run_recording_task(parts, true, task.body)});
