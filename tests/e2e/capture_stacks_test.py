@@ -82,7 +82,7 @@ def test_a_function_of_a_stripped_program_is_one_frame():
 
 def check_python(interpreter):
     version = output_of(interpreter, "-c", "import sys; print('%d.%d' % sys.version_info[:2])").strip()
-    supported = (3, 8) <= tuple(map(int, version.split("."))) <= (3, 14)
+    supported = (3, 8) <= tuple(map(int, version.split("."))) <= (3, 15)
     with tempfile.TemporaryDirectory() as directory, CaptureServer(HZ) as server:
         with open(f"{directory}/shop.py", "w", encoding="utf-8") as file:
             file.write(PYTHON if supported else "while True: pass")
