@@ -1,9 +1,16 @@
 // Precompiled: standard headers only (a library header here would slow every file down).
 #pragma once
 
+#include <version>
+
+// A libstdc++ that was configured for glibc before 2.30, such as conda-forge's, times its waits by the wall clock.
+// Setting that clock back would then stall every periodic task.
+#ifndef _GLIBCXX_USE_PTHREAD_COND_CLOCKWAIT
+#define _GLIBCXX_USE_PTHREAD_COND_CLOCKWAIT 1
+#endif
+
 // In a release, a failed bounds check traps: libstdc++'s messages would cost size and speed, and the backtrace has the location.
 #if defined(NDEBUG) && defined(_GLIBCXX_ASSERTIONS)
-#include <version>
 #undef __glibcxx_assert
 #define __glibcxx_assert(condition)                                      \
     do {                                                                 \
