@@ -57,8 +57,9 @@ WARNINGS := -Wall -Wextra -Wpedantic -Wconversion -Wshadow -Wold-style-cast -Wno
 # g++ sees overflows in inlined string and vector operations that are not there.
 WARNINGS_gcc := -Wno-stringop-overflow -Wno-stringop-overread -Wno-array-bounds -Wno-subobject-linkage
 # clang warns about more conversions and shadowing than g++, and about TRY as a statement.
+# TRY and doctest use __COUNTER__, and doctest includes <ciso646>.
 WARNINGS_clang := -Wno-sign-conversion -Wno-implicit-int-float-conversion -Wno-gnu-statement-expression-from-macro-expansion \
-  -Wno-shadow -Wno-bitwise-instead-of-logical -Wno-unused-result
+  -Wno-shadow -Wno-bitwise-instead-of-logical -Wno-c2y-extensions -Wno-cpp -Wno-unused-result
 # Empty until `deps` has found the modules.
 system_flags = $(if $(IS_STATIC),,$(shell pkg-config --silence-errors $(1) $(SYSTEM_MODULES) 2>/dev/null))
 INCLUDES := -iquote . -Isrc -Itests $(THIRD_PARTY_INCLUDES) $(patsubst -I%,-isystem %,$(call system_flags,--cflags-only-I)) $(CROSS_INCLUDES)

@@ -129,7 +129,10 @@ roles = [
 /** Repeats the flow with the browser's cookies but without rendering; returns the error. */
 async function loginError(context, server) {
   await context.clearCookies({ name: 'belfry_login_error' });
-  const response = await context.request.get(server.base + API + 'oidc/login');
+  let response = await context.request.get(server.base + API + 'oidc/login');
+  // The provider forgets its sessions when it rotates its key.
+  if (response.url().includes('/interaction/'))
+    response = await context.request.get(response.url() + '?account=u1');
   assert.equal(response.url(), server.base + '/');
   const cookie = (await context.cookies()).find(({ name }) => name === 'belfry_login_error');
   return decodeURIComponent(cookie?.value ?? '');

@@ -18,6 +18,8 @@ from harness import Failure, Server, check, skip, until
 
 CLONE_NEWNET = 0x40000000
 CLIENT, SERVER = 1, 2
+# It shares its libssl with curl and nginx. Other builds can have their own, with an RPATH that overrides LD_LIBRARY_PATH.
+SYSTEM_PYTHON = "/usr/bin/python3"
 own_namespace = None
 
 
@@ -54,6 +56,8 @@ def with_private_openssl(*programs):
         @functools.wraps(test)
         def run():
             directory = os.environ.get("PRIVATE_OPENSSL")
+            if sys.executable != SYSTEM_PYTHON:
+                os.execv(SYSTEM_PYTHON, [SYSTEM_PYTHON, *sys.orig_argv[1:]])
             if not directory:
                 sources = [loaded_libssl(), *(shutil.which(name) or skip(f"no {name}") for name in programs)]
                 directory = os.path.realpath(tempfile.mkdtemp())
