@@ -50,7 +50,10 @@ ebpf::TlsSelection tls_selection_key(uint32_t pid, std::string_view name) {
 }  // namespace
 
 TlsProbes::TlsProbes(const BpfObject& object, Scope scope, std::vector<std::string> names, const Clock& clock)
-    : object_(object), scope_(std::move(scope)), names_(std::move(names)), clock_(clock) {}
+    : object_(object), scope_(std::move(scope)), names_(std::move(names)), clock_(clock) {
+    // Current versions of Node.js rename their main thread, whose name is that of the process.
+    if (std::ranges::count(names_, "node") > 0) names_.emplace_back("node-MainThread");
+}
 
 TlsProbes::~TlsProbes() {
     watcher_ = {};
@@ -101,6 +104,10 @@ bool TlsProbes::is_selected(uint32_t pid, const std::string& process_name) const
         may_run_script(process_name) ? ingest::host::read_small_file(fmt::format("/proc/{}/cmdline", pid)) : "";
     const uint32_t application = application_pid(pid, arguments);
     if (application != pid && is_selected(application, tls_process_name(application))) return true;
+    if (process_name == "MainThread") {  // Node.js 24, but also other programs
+        const std::string_view path = arguments.c_str();
+        if (std::ranges::count(names_, path.substr(path.rfind('/') + 1)) > 0) return true;
+    }
     const std::string_view program = interpreted_program(split_nonempty(arguments, '\0'), process_name);
     return !program.empty() && std::ranges::find(names_, program) != names_.end();
 }

@@ -61,7 +61,7 @@ class TlsProbes {
 
     const BpfObject& object_;
     const Scope scope_;
-    const std::vector<std::string> names_;
+    std::vector<std::string> names_;
     const Clock& clock_;
     Status kernel_allows_uretprobes_;
     ring_buffer* clients_ring_ = nullptr;

@@ -105,7 +105,8 @@ uint32_t application_pid(uint32_t pid, std::string arguments, const std::string&
 }
 
 bool may_run_script(std::string_view name) {
-    return name.size() == PROCESS_NAME_BYTES_MAX || name.find(' ') != name.npos || find_interpreter(name) != nullptr;
+    return name.size() == PROCESS_NAME_BYTES_MAX || name.contains(' ') || name == "MainThread" ||
+           find_interpreter(name) != nullptr;
 }
 
 std::string_view interpreted_program(std::span<const std::string_view> arguments, std::string_view name) {
