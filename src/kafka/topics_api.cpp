@@ -1,5 +1,6 @@
 // Which topics there are, where they are, and how they are kept.
 #include "base/hash.h"
+#include "base/number.h"
 #include "kafka/service.h"
 #include "kafka/topic_settings.h"
 
@@ -97,7 +98,8 @@ Brokers brokers_of(const Service& service, const Call& call) {
     if (colon == std::string::npos)
         out.nodes.push_back({.host = call.client.local.host, .port = call.client.local.port});
     else
-        out.nodes.push_back({.host = advertised.substr(0, colon), .port = std::atoi(advertised.c_str() + colon + 1)});
+        out.nodes.push_back({.host = advertised.substr(0, colon),
+                             .port = static_cast<int32_t>(parse_int(advertised.substr(colon + 1)).value_or(0))});
     return out;
 }
 

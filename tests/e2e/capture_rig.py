@@ -63,6 +63,10 @@ def with_private_openssl(*programs):
                 directory = os.path.realpath(tempfile.mkdtemp())
                 for source in sources:
                     shutil.copy(source, directory)
+                for name in programs:  # conda-forge's find their libraries by a relative RPATH
+                    if subprocess.run([f"{directory}/{name}", "--version"], capture_output=True).returncode != 0:
+                        shutil.rmtree(directory)
+                        skip(f"a copy of {name} does not run")
                 paths = {"PATH": f"{directory}:{os.environ['PATH']}", "LD_LIBRARY_PATH": directory}
                 os.execve(sys.executable, sys.orig_argv, {**os.environ, **paths, "PRIVATE_OPENSSL": directory})
             try:

@@ -90,7 +90,7 @@ scrape_configs:
         children["node"] = subprocess.Popen(
             ["prometheus-node-exporter", f"--web.listen-address=127.0.0.1:{node}"], **quiet
         )
-        children["app"] = subprocess.Popen([sys.executable, "-c", APP, str(app)], **quiet)
+        children["app"] = subprocess.Popen(["/usr/bin/python3", "-c", APP, str(app)], **quiet)  # Debian's library
         children["prometheus"] = subprocess.Popen(
             [
                 "prometheus",

@@ -42,7 +42,7 @@ const query = tracer.startSpan('sqlite.query', {
 query.addEvent('retry', { attempt: 2 });
 query.finish();
 const render = tracer.startSpan('render', { childOf: root });
-render.addLink(query.context(), { why: 'it' });
+render.addLink({ context: query.context(), attributes: { why: 'it' } });
 render.finish();
 root.finish();
 
