@@ -42,7 +42,7 @@ class MemoryStage final : public consumer::Stage {
     std::string wait_at = "nothing";
     std::atomic<bool> waiting{true};  // at `wait_at`
     std::string refuse = "nothing";
-    std::atomic<int> refusals{INT_MAX};  // so many are left
+    std::atomic<int> refusals{INT32_MAX};  // so many are left
     std::vector<std::string> seen;
 
   private:
