@@ -10,7 +10,7 @@ STATIC_PACKAGES := libsqlite3-dev liblmdb-dev libuv1-dev libnghttp2-dev libssl-d
   libsnappy-dev liblz4-dev libre2-dev libyaml-dev libbpf-dev libelf-dev libc-ares-dev
 PACKAGES := libc6-dev make git ca-certificates $(STATIC_PACKAGES) nlohmann-json3-dev libcli11-dev doctest-dev libtomlplusplus-dev \
   clang-22 ccache mold patch dpkg-dev debian-archive-keyring curl zstd $(CROSS_PACKAGES)
-DEV_PACKAGES := libclang-rt-22-dev llvm-22
+DEV_PACKAGES := libclang-rt-22-dev llvm-22 python3
 TEST_PACKAGES := chromium-headless-shell netcat-openbsd python3-monascaclient python3-monasca-statsd kcat python3-kafka python3-pip \
   librdkafka-dev e2fsprogs iproute2 nftables wget bind9-dnsutils openssl $(if $(shell grep -s bookworm /etc/os-release),ruby-jaeger-client)
 LINT_PACKAGES := clang-format-14 clang-tidy-22 black pyflakes3 mypy

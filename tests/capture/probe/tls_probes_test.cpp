@@ -169,8 +169,8 @@ TEST_CASE("OpenSSL plaintext of concurrent connections with memory BIOs reaches 
     if (!start_with_tls(live, "asyncio-app")) return;
     const TempDir directory;
     const std::string& path = directory.path();
-    ForkedChild child(
-        [&] { ::execlp("python3", "python3", "-I", "-S", "-c", ASYNCIO_EXCHANGE, path.c_str(), nullptr); });
+    const char* python = "/usr/bin/python3";  // another build can have an RPATH, which overrides LD_LIBRARY_PATH
+    ForkedChild child([&] { ::execl(python, python, "-I", "-S", "-c", ASYNCIO_EXCHANGE, path.c_str(), nullptr); });
     attach_and_finish(live, child);
     std::map<uint16_t, std::string> by_client_port;
     for (const RecordedSocketEvent& event : live.sockets) {
