@@ -37,10 +37,11 @@ $(RAFT): config/build/third_party.mk | $(DOWNLOADS)/raft
 	  $(CCACHE) $(CC) $(RAFT_FLAGS) $(HARDENING) $(CPPFLAGS) $(CFLAGS) -c $$file -o $(TP)/raft/$$(basename $$file .c).o || exit; done
 	@$(AR) rcs $@ $(TP)/raft/*.o
 
-FMT := $(TP)/libfmt.a
+# One for each compiler, because g++ and clang mangle one of its names differently.
+FMT := $(TP)/libfmt$(if $(filter release,$(BUILD)),,-dev).a
 $(FMT): config/build/third_party.mk | $(DOWNLOADS)/fmtlib
 	@$(call progress,libfmt)
-	@mkdir -p $(@D) && $(CCACHE) $(CXX) -std=c++23 -DNDEBUG -O2 -w -ffunction-sections -fdata-sections $(HARDENING) $(THIRD_PARTY_INCLUDES) \
+	@mkdir -p $(@D) && $(CCACHE) $(COMPILER) -std=c++23 -DNDEBUG -O2 -w -ffunction-sections -fdata-sections $(HARDENING) $(THIRD_PARTY_INCLUDES) \
 	  -c $(DOWNLOADS)/fmtlib/src/format.cc -o $(@:.a=.o) && $(AR) rcs $@ $(@:.a=.o)
 
 RDKAFKA := $(TP)/librdkafka$(if $(IS_OPTIMIZED),-optimized)/src/librdkafka.a

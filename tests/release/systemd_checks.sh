@@ -18,7 +18,7 @@ eventually() {
 }
 install_package() { dpkg -i /belfry.deb; }
 main_pid() { systemctl show --property MainPID --value "$1"; }
-has_series() { curl -fsS -G $url/api/v1/query --data-urlencode "query=$1" | grep -q '"value"'; }
+has_series() { belfry query --json "$1" | grep -q '"value"'; }
 is_new_program() { [ "$(readlink "/proc/$(main_pid "$1")/exe")" = /usr/bin/belfry ]; }
 new_key() { belfry keys create "$1" --scope "$1" 2>/dev/null; }
 is_running() { systemctl is-active --quiet "$1"; }
