@@ -56,7 +56,7 @@ Front::Room Front::room_for_body(FrontConnection* connection, BodyBudget::Lease*
             std::find_if(receiving_.begin(), receiving_.end(), [](const auto* c) { return c->body_bytes() > 0; });
         if (oldest == receiving_.end() || *oldest == connection) return Room::refused;
         connections_refused_total.at({"body_memory"}).add();
-        (*oldest)->evict();
+        (*oldest)->shed_bodies();
     }
     in_flight_body_bytes.set(static_cast<double>(budget.used_bytes()));
     return Room::granted;

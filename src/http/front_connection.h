@@ -22,6 +22,8 @@ class FrontConnection : public net::StreamHandler {
     virtual void resume_body() = 0;
     /// Closes now, for another connection's sake or at the end. Leaves the front's lists at once.
     virtual void evict() = 0;
+    /// Frees the memory of its bodies at once, for another request's sake.
+    virtual void shed_bodies() { evict(); }
     /// Held for bodies that are still being received.
     [[nodiscard]] virtual uint64_t body_bytes() const = 0;
 

@@ -243,8 +243,13 @@ bool Http1Connection::reserve_body(uint64_t bytes_wanted) {
             return false;
         case Front::Room::refused: break;
     }
-    refuse(503, "body_memory", "too many request bodies in memory; try again");
+    shed_bodies();
     return false;
+}
+
+void Http1Connection::shed_bodies() {
+    body_paused_ = false;
+    refuse(503, "body_memory", "too many request bodies in memory; try again");
 }
 
 size_t Http1Connection::receive_body(std::string_view bytes) {

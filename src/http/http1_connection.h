@@ -29,6 +29,7 @@ class Http1Connection : public FrontConnection {
     void reply(Reply reply) override;
     void resume_body() override;
     void evict() override;
+    void shed_bodies() override;
     [[nodiscard]] uint64_t body_bytes() const override { return lease_.bytes(); }
 
     static constexpr size_t PIPELINED_BYTES_MAX = 64 * 1024;

@@ -329,6 +329,7 @@ TEST_CASE("senders that hold memory and send nothing give way to one that sends"
     }
     const std::string body(60'000, 'y');
     CHECK(f.post("/echo", body).body == body);
+    CHECK(holding.front().receive().status == 503);
     CHECK(f.post("/echo", std::string(100'001, 'y')).status == 503);  // more than there is
 }
 
