@@ -93,7 +93,7 @@ bench-libraries: deps
 	$(call install_packages,$(LIBRARY_PACKAGES),build/library-deps.stamp)
 	@mkdir -p build/release
 	@g++ -std=c++23 -O2 -w -Isrc $(THIRD_PARTY_INCLUDES) -include src/base/std.h tests/bench/libraries.cpp -o build/release/bench-libraries \
-	  src/base/format_library.cpp src/base/hash.cpp -labsl_raw_hash_set -labsl_hash -pthread && build/release/bench-libraries
+	  $(DOWNLOADS)/fmtlib/src/format.cc src/base/hash.cpp -labsl_raw_hash_set -labsl_hash -pthread && build/release/bench-libraries
 
 # A benchmark's own loops and generators are optimized like the data path.
 BENCH_OBJECTS := $(patsubst %.cpp,$(OUT)/%.o,$(wildcard tests/bench/*.cpp tests/support/*.cpp))

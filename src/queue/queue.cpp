@@ -39,7 +39,8 @@ bool Ticket::done() const {
 
 Result<uint64_t> Ticket::wait() const {
     if (!group_) return make_error(Code::internal, "an empty ticket");
-    group_->done.wait(0, std::memory_order_acquire);
+    while (!done())  // ThreadSanitizer cannot see the load in the library's `wait`
+        group_->done.wait(0, std::memory_order_acquire);
     if (group_->error && place_ >= group_->offsets.size()) return *group_->error;
     return group_->offsets[place_];
 }
@@ -506,7 +507,8 @@ void Queue::Impl::on_writer(std::function<void()> command) {
         });
     }
     work.notify_all();
-    done.wait(0);
+    while (done == 0)
+        done.wait(0);
 }
 
 // With `journal.sync = interval` what was written last must not wait for the next writer.

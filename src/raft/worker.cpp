@@ -24,7 +24,8 @@ bool Worker::run(const std::function<void()>& job) {
         done.store(1);
         done.notify_all();
     });
-    if (taken) done.wait(0);
+    while (taken && done == 0)
+        done.wait(0);
     return taken;
 }
 
