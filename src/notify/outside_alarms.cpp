@@ -2,6 +2,8 @@
 
 #include "base/ascii.h"
 #include "base/hash.h"
+#include "base/memory_ceiling.h"
+#include "base/request_budget.h"
 #include "notify/notice.h"
 #include "notify/stats.h"
 
@@ -34,6 +36,18 @@ model::AlarmEvent event_of(Kind kind, int64_t now_ms, model::Alarm alarm, model:
     out.alarm = std::move(alarm);
     out.old_state = before;
     return out;
+}
+
+/// The stages that apply the events cannot reject them, so their memory is requested in advance. A few alerts always fit,
+/// because they may report the shortage.
+Status check_memory(size_t event_count, size_t firing_count) {
+    constexpr size_t EVENT_BYTES = 4 << 10;
+    constexpr size_t UNCHECKED_ALERTS = 1'000;
+    if (firing_count <= UNCHECKED_ALERTS) return {};
+    TRY(check_request_memory(event_count * EVENT_BYTES));
+    if (has_memory_for(event_count * EVENT_BYTES)) return {};
+    return make_error(Code::try_again, "the server is near its memory limit, and {} external alerts are firing",
+                      firing_count);
 }
 
 }  // namespace
@@ -106,6 +120,7 @@ Status OutsideAlarms::receive(std::string_view tenant, const std::vector<Outside
             return make_error(Code::exhausted, "{} external alerts are already firing (notify.outside_alarms_max)",
                               ringing_.size());
         }
+        TRY(check_memory(events.size(), ringing_.size() + ring.size()));
         model::Alarm alarm;
         if (stored) alarm = *stored;
         alarm.id = id;

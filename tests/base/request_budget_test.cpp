@@ -10,6 +10,7 @@
 #include <string>
 #include <thread>
 
+#ifndef __SANITIZE_THREAD__  // its operator new replaces the one that counts
 using namespace belfry;
 
 namespace {
@@ -110,3 +111,4 @@ TEST_CASE("work outside a request, or with a budget of its own, is not charged")
     stop_request_meter();
     CHECK(check_request_memory(2 * TEST_BUDGET_BYTES).ok());
 }
+#endif

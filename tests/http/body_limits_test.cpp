@@ -37,6 +37,7 @@ TEST_CASE("a route's option and a feature's setting raise the body limit") {
     CHECK(default_limit_for("slos.write", {}, rules).sent_bytes == 1 << 20);
 }
 
+#ifndef __SANITIZE_THREAD__  // its operator new replaces the one that counts
 TEST_CASE("a request beyond the memory budget gets 413, although its decoder sees malformed input") {
     set_request_budget(4 << 20);
     const ScopeExit restore([] { set_request_budget(UINT64_MAX); });
@@ -60,3 +61,4 @@ TEST_CASE("a request beyond the memory budget gets 413, although its decoder see
     CHECK(status_for(8 << 20) == 413);
     CHECK(status_for(1000) == 204);
 }
+#endif
