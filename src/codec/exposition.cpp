@@ -72,6 +72,7 @@ std::string_view quoted_content(std::string_view quoted, std::vector<std::string
 }
 
 enum class Name { required, forbidden };
+constexpr size_t LINE_LABELS_MAX = 10'000;  // bounds the memory of one line; the limit of a series is lower
 
 // Name and labels at the front of `s`, which is moved behind them. With `labels` they are collected, without only
 // checked.
@@ -109,6 +110,8 @@ Status take_series(std::string_view& s,
             if (!s.empty() && s.front() == '}') break;  // a trailing comma is allowed
         }
         first = false;
+        if (labels != nullptr && labels->size() > LINE_LABELS_MAX)
+            return make_error(Code::invalid, "more than {} labels", LINE_LABELS_MAX);
         std::string_view name;
         if (!s.empty() && s.front() == '"') {
             const std::string_view quoted = take_quoted(s);

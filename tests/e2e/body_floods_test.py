@@ -51,7 +51,7 @@ def send(server, method, path, headers, body, length=None):
 
 
 def call(server, path, compressed):
-    """A gRPC call that fits the first flow control window. Returns 200 once it has ended, with any gRPC status."""
+    """A gRPC call that fits the first flow control window. Returns 200 once it has a message or any gRPC status."""
 
     def frame(kind, flags, stream, payload):
         return struct.pack(">I", len(payload))[1:] + struct.pack(">BBI", kind, flags, stream) + payload
@@ -70,7 +70,7 @@ def call(server, path, compressed):
         connection.sendall(preface + frame(1, 4, 1, block) + data + frame(0, 1, 1, b""))
         while head := stream.read(9):
             stream.read(int.from_bytes(head[:3], "big"))
-            if head[3] == 3 or (head[3] == 1 and head[4] & 1):
+            if head[3] in (0, 3) or (head[3] == 1 and head[4] & 1):
                 return 200
     return 0
 
