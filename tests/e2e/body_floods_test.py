@@ -113,6 +113,7 @@ def attempts_of(server, route):
 
 def test_every_write_route():
     with small_server() as server, concurrent.futures.ThreadPoolExecutor(3) as pool:
+        check_serving(server, 0)  # the bodies use up the memory for new series
         topic = json.dumps({"name": "x"}).encode()
         check(send(server, "POST", API + "queue/topics", {}, topic)[0] < 300, "cannot create a topic")
         routes = json.loads(server.request("GET", API + "routes", None, server.admin())[1])["routes"]
