@@ -1,5 +1,6 @@
 #!/bin/sh
-# in_root.sh ROOT COMMAND: runs a shell command in a debootstrap root, with this machine's network, compiler cache and micromamba. Needs root.
+# in_root.sh ROOT COMMAND: runs a shell command in a debootstrap root, with this machine's network, compiler cache and micromamba.
+# Needs root.
 set -eu
 [ "$1" = inside ] || exec unshare --mount --pid --fork --kill-child "$0" inside "$(readlink -f "$1")" "$2"
 root=$2
@@ -20,5 +21,6 @@ cd "$root"
 pivot_root . mnt
 umount --lazy /mnt
 # The shell stays as process 1, which reaps orphans.
-exec env -i BELFRY_NO_HOST_DETECTION=1 HOME=/root PATH=/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin NODE_EXTRA_CA_CERTS=/etc/ssl/certs/ca-certificates.crt \
-    SSL_CERT_FILE=/etc/ssl/certs/ca-certificates.crt DEBIAN_FRONTEND=noninteractive bash -c "$3; exit"
+exec env -i BELFRY_NO_HOST_DETECTION=1 HOME=/root PATH=/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin \
+    NODE_EXTRA_CA_CERTS=/etc/ssl/certs/ca-certificates.crt SSL_CERT_FILE=/etc/ssl/certs/ca-certificates.crt \
+    DEBIAN_FRONTEND=noninteractive bash -c "$3; exit"
