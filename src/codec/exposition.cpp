@@ -72,7 +72,7 @@ std::string_view quoted_content(std::string_view quoted, std::vector<std::string
 }
 
 enum class Name { required, forbidden };
-constexpr size_t LINE_LABELS_MAX = 10'000;  // bounds the memory of one line; the limit of a series is lower
+constexpr size_t LINE_LABELS_MAX = 60'000;  // bounds a line's memory; the most that metric.labels_per_series_max allows
 
 // Name and labels at the front of `s`, which is moved behind them. With `labels` they are collected, without only
 // checked.
