@@ -7,7 +7,7 @@
 namespace belfry::app {
 namespace {
 
-// Prefixes of a snapshot that is being made, and of those that a backup or another node reads; `make` never uses them.
+// Prefixes of a snapshot that is being made or deleted, and of those that a backup or another node reads.
 constexpr std::string_view UNFINISHED = ".making-";
 constexpr std::string_view FOR_BACKUP = ".backup-";
 constexpr std::string_view FOR_NODE = ".copy-";
@@ -16,6 +16,13 @@ bool is_snapshot_name(std::string_view name) {
     return !name.empty() && name.size() <= 64 && std::all_of(name.begin(), name.end(), [](char c) {
         return (c >= '0' && c <= '9') || (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || c == '-';
     });
+}
+
+Result<uint64_t> snapshot_bytes(FileSystem& files, const std::string& path) {
+    uint64_t bytes = 0;
+    for (const std::string& file : TRY(files_below(files, path)))
+        bytes += TRY(TRY(files.open(fmt::format("{}/{}", path, file), OpenMode::read))->size());
+    return bytes;
 }
 
 }  // namespace
@@ -101,11 +108,10 @@ Result<std::vector<Snapshots::Entry>> Snapshots::list() const {
     if (!parts_.files.exists(parts_.directory)) return out;
     for (const std::string& name : TRY(parts_.files.list(parts_.directory))) {
         if (!is_snapshot_name(name)) continue;
-        Entry entry{.name = name};
         const std::string path = parts_.directory + "/" + name;
-        for (const std::string& file : TRY(files_below(parts_.files, path)))
-            entry.bytes += TRY(TRY(parts_.files.open(path + "/" + file, OpenMode::read))->size());
-        out.push_back(std::move(entry));
+        Result<uint64_t> bytes = snapshot_bytes(parts_.files, path);
+        if (!parts_.files.exists(path)) continue;  // deleted meanwhile
+        out.push_back({.name = name, .bytes = TRY(std::move(bytes))});
     }
     return out;
 }
@@ -113,7 +119,11 @@ Result<std::vector<Snapshots::Entry>> Snapshots::list() const {
 Status Snapshots::remove(const std::string& name) {
     const std::string path = parts_.directory + "/" + name;
     if (!is_snapshot_name(name) || !parts_.files.exists(path)) return make_error(Code::not_found, "no such snapshot");
-    return remove_tree(parts_.files, path);
+    // Renamed first, so that neither a reader nor a crash finds a part of the snapshot under its name.
+    const std::string hidden = parts_.directory + "/" + std::string(UNFINISHED) + name;
+    TRY(parts_.files.rename(path, hidden));
+    TRY(parts_.files.sync_dir(parts_.directory));
+    return remove_tree(parts_.files, hidden);
 }
 
 Status Snapshots::remove_copy(const std::string& name) {
