@@ -48,6 +48,10 @@ static void write_number(rd_kafka_t *producer, int number) {
             rd_kafka_producev(producer, RD_KAFKA_V_TOPIC(topics[i]), RD_KAFKA_V_PARTITION(0), RD_KAFKA_V_VALUE(text, strlen(text)),
                               RD_KAFKA_V_MSGFLAGS(RD_KAFKA_MSG_F_COPY), RD_KAFKA_V_END);
         if (number % 5 == 0 && attempt == 0) {
+            // While AddPartitionsToTxn waits for a new coordinator, librdkafka would abort a transaction that was never opened.
+            // Like Kafka, Belfry answers INVALID_TXN_STATE, which is fatal.
+            const rd_kafka_resp_err_t flushed = rd_kafka_flush(producer, 60000);
+            if (flushed) fail("flush", rd_kafka_err2str(flushed));
             rd_kafka_error_t *aborted = rd_kafka_abort_transaction(producer, 60000);
             if (aborted) fail("abort", rd_kafka_error_string(aborted));
             continue;
