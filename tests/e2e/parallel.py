@@ -6,6 +6,7 @@ import re
 import signal
 import subprocess
 import tempfile
+import threading
 import time
 import traceback
 from dataclasses import dataclass, field
@@ -32,6 +33,7 @@ class Done:
     output: str
     seconds: float
     skip_reason: str = ""  # a skipped job is also `ok`
+    cpu_s: float | None = None  # of the job and the children that it waited for
 
 
 def job_count(per_core):
@@ -58,19 +60,22 @@ def run_one(job, running):
             process_group=0,
         )
         running.add(process.pid)
-        note = ""
-        try:
-            if process.wait(job.timeout_s) < 0:
-                note = f"killed by {signal.Signals(-process.returncode).name}\n"
-        except subprocess.TimeoutExpired:
+        timeout = threading.Timer(job.timeout_s, kill_group, [process.pid])
+        timeout.start()
+        _, status, usage = os.wait4(process.pid, 0)
+        process.returncode = os.waitstatus_to_exitcode(status)
+        timeout.cancel()
+        note = f"killed by {signal.Signals(-process.returncode).name}\n" if process.returncode < 0 else ""
+        if note and time.monotonic() - began >= job.timeout_s:
             note = f"timed out after {job.timeout_s} s\n"
         kill_group(process.pid)
         running.discard(process.pid)
         output.seek(0)
         text = output.read().decode(errors="replace") + note
-    reasons = re.findall(r"skipped: (.+)", text) if process.wait() == SKIP_STATUS else []
+    reasons = re.findall(r"skipped: (.+)", text) if process.returncode == SKIP_STATUS else []
     ok = process.returncode == 0 or bool(reasons)
-    return Done(job.name, ok, text, time.monotonic() - began, reasons[-1] if reasons else "")
+    seconds, cpu_s = time.monotonic() - began, usage.ru_utime + usage.ru_stime
+    return Done(job.name, ok, text, seconds, reasons[-1] if reasons else "", cpu_s)
 
 
 class CpuLoad:
@@ -140,7 +145,8 @@ def report(results):
         else:
             failed.append(done.name)
         verdict = "skip" if done.skip_reason else "ok" if done.ok else "FAILED"
-        print(f"{verdict:6} {done.name} ({done.seconds:.1f} s)\n{COUNTS.sub('', done.output)}", end="", flush=True)
+        times = f"{done.seconds:.1f} s" + ("" if done.cpu_s is None else f", CPU {done.cpu_s:.1f} s")
+        print(f"{verdict:6} {done.name} ({times})\n{COUNTS.sub('', done.output)}", end="", flush=True)
     return summary(passed, failed, skipped)
 
 
