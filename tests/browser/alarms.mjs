@@ -143,6 +143,8 @@ export const journeys = [
       await p.getByRole('button', { name: 'Mute…' }).click();
       await dialog(p).getByLabel('Reason').fill('planned');
       await dialog(p).getByRole('radio', { name: 'other' }).click();
+      await dialog(p).getByLabel('Duration or end time').pressSequentially('2h30m'); // 2h is a preset
+      assert.equal(await dialog(p).getByLabel('Duration or end time').inputValue(), '2h30m');
       await dialog(p).getByLabel('Duration or end time').fill('45m');
       await dialog(p).getByRole('button', { name: 'Mute', exact: true }).click();
       await until('muted', async () => /Muted until/.test(await text(p, '.adetail')));

@@ -15,6 +15,7 @@ import { journeys as causes } from './causes.mjs';
 import { journeys as chain } from './chain.mjs';
 import { journeys as chartActions } from './chart_actions.mjs';
 import { journeys as charts } from './charts.mjs';
+import { journeys as dashboardEdits } from './dashboard_edits.mjs';
 import { journeys as dashboards } from './dashboards.mjs';
 import { journeys as entities } from './entities.mjs';
 import { journeys as kubernetes } from './kubernetes.mjs';
@@ -55,6 +56,7 @@ const all = [
   ...chartActions,
   ...charts,
   ...dashboards,
+  ...dashboardEdits,
   ...logs,
   ...queue,
   ...nodes,

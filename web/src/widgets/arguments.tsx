@@ -3,6 +3,7 @@ import { useId, useLayoutEffect, useState } from 'preact/hooks';
 import type { Schema } from '../lib/pxl/language.ts';
 import type { Arguments, Variable } from '../lib/pxl/vis.ts';
 import { useAsk } from '../state/live.ts';
+import { usePendingInput } from '../state/pending_input.ts';
 import { param } from '../state/url.ts';
 
 type Entities = Schema['entities'];
@@ -76,6 +77,9 @@ function Argument({
     // A refresh renders the form again, and must not reset what is being typed.
     [draft, setDraft] = useState(value);
   useLayoutEffect(() => setDraft(value), [value]);
+  usePendingInput((draft.trim() || v.defaultValue || '') !== value.trim(), () =>
+    onChange(draft.trim()),
+  );
   return (
     <label class="field" for={id} title={v.description}>
       {v.name}

@@ -25,19 +25,32 @@ export function untilOf(text: string, nowMs: number): number | null {
 }
 
 export function EndField({ value, onPick }: { value: string; onPick: (v: string) => void }) {
-  const known = ENDS.some(([v]) => v && v === value),
+  // Typed text can equal a preset on its way to another value, as 2h does for 2h30m.
+  const [isTyped, setIsTyped] = useState(false),
+    known = !isTyped && ENDS.some(([v]) => v && v === value),
     end = untilOf(value, serverNow());
   return (
     <div class="fld">
       <span class="label">Until</span>
-      <Seg label="Duration" value={known ? value : ''} options={ENDS} onPick={onPick} />
+      <Seg
+        label="Duration"
+        value={known ? value : ''}
+        options={ENDS}
+        onPick={(preset) => {
+          setIsTyped(false);
+          onPick(preset);
+        }}
+      />
       {!known && (
         <input
           class="inp"
           aria-label="Duration or end time"
           placeholder="90m, 18:00, 2026-12-01 09:00"
           value={value}
-          onInput={(e) => onPick(e.currentTarget.value)}
+          onInput={(e) => {
+            setIsTyped(true);
+            onPick(e.currentTarget.value);
+          }}
         />
       )}
       <span class="faint small" role="status">

@@ -2,7 +2,7 @@
 import { useMemo, useRef, useState } from 'preact/hooks';
 import { expand, type Shown } from '../../lib/dash/expand.ts';
 import { put, type Box } from '../../lib/dash/layout.ts';
-import { COLUMNS, nextId, type Dashboard, type Panel } from '../../lib/dash/model.ts';
+import { COLUMNS, nextId, same, type Dashboard, type Panel } from '../../lib/dash/model.ts';
 import { interpolate, type Values } from '../../lib/dash/vars.ts';
 import { Empty } from '../../parts/empty.tsx';
 import { Ico } from '../../parts/icon.tsx';
@@ -141,12 +141,24 @@ export function Board({
       handle.addEventListener('pointerup', end);
       handle.addEventListener('pointercancel', end);
     };
+  // Not `draft.undo`, because other changes may have followed the removal.
+  const restore = (p: Panel, index: number): void => {
+    const now = draft.d.peek(),
+      holder = now.panels.find((x) => x.id === p.id);
+    if (holder && same(holder, p)) return;
+    const panels = [...now.panels],
+      at = Math.min(index, panels.length);
+    panels.splice(at, 0, holder ? { ...p, id: nextId(now) } : p);
+    draft.editing.value = true;
+    draft.change({ ...now, panels: put(panels, at, {}) });
+  };
   const remove = (p: Panel): void => {
+    const index = d.panels.findIndex((x) => x.id === p.id);
     draft.change({ ...d, panels: d.panels.filter((x) => x.id !== p.id) });
     toast({
       kind: 'ok',
       text: `“${p.title || 'Panel'}” removed`,
-      action: { label: 'Undo', run: () => draft.undo() },
+      action: { label: 'Undo', run: () => restore(p, index) },
     });
   };
   const twin = (p: Panel): void => {

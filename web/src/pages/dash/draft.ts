@@ -71,10 +71,11 @@ export class Draft {
       this.told();
     }
   }
-  saved(id: string, version: number): void {
+  /** `d` is what was sent, which lacks the changes that were made while it was being saved. */
+  saved(d: Dashboard, id: string, version: number): void {
     this.id.value = id;
     this.version.value = version;
-    this.kept.value = this.d.peek();
+    this.kept.value = d;
   }
   /** Back to what the server has. */
   reset(d: Dashboard, version: number): void {

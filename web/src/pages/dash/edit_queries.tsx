@@ -7,6 +7,7 @@ import { Ico } from '../../parts/icon.tsx';
 import { PromqlField } from '../../parts/promql_field.tsx';
 import { Seg } from '../../parts/seg.tsx';
 import { logqlCompleter } from '../../state/logql_completer.ts';
+import { usePendingInput } from '../../state/pending_input.ts';
 import { TRACEQL } from '../../state/traceql_completer.ts';
 import { Check } from './fields.tsx';
 
@@ -128,6 +129,7 @@ function QueryRow({
     };
   // After an undo or the removal of a row, stale text must not overwrite the query.
   useLayoutEffect(() => setText(expr), [expr]);
+  usePendingInput(text.trim() !== expr.trim(), run);
   return (
     <div class={'qrow' + (hidden ? ' off' : '')} role="group" aria-label={`Query ${letter}`}>
       <div class="qrow-h">

@@ -3,6 +3,7 @@ import { useLayoutEffect, useState } from 'preact/hooks';
 import { same } from '../../lib/dash/model.ts';
 import { transform } from '../../lib/frames/transform.ts';
 import { isObject, type Json } from '../../lib/grafana/report.ts';
+import { usePendingInput } from '../../state/pending_input.ts';
 import { Area } from './fields.tsx';
 
 function parse(text: string): Json[] | Error {
@@ -25,10 +26,16 @@ export function Transformations({
   onChange: (list: Json[]) => void;
 }) {
   const [text, setText] = useState(''),
+    [isEdited, setIsEdited] = useState(false),
     parsed = parse(text);
   useLayoutEffect(() => {
     if (!same(parsed, list)) setText(list.length ? JSON.stringify(list, null, 2) : '');
   }, [list]);
+  // Valid text is applied as it is typed.
+  usePendingInput(
+    isEdited && parsed instanceof Error,
+    () => new Error(`Transformations: ${(parsed as Error).message}`),
+  );
   return (
     <section class="drawer-s">
       <Area
@@ -39,6 +46,7 @@ export function Transformations({
         hint='In Grafana’s format, for example [{"id": "limit", "options": {"limitField": 5}}]'
         onInput={(next) => {
           setText(next);
+          setIsEdited(true);
           const result = parse(next);
           if (!(result instanceof Error)) onChange(result);
         }}

@@ -2,7 +2,12 @@
 import { useLayoutEffect, useState } from 'preact/hooks';
 import { dashboardVersion, dashboardVersions } from '../../api/dashboards.ts';
 import { messageOf } from '../../api/http.ts';
-import { readDashboard, readVariable, writeDashboard } from '../../lib/dash/model.ts';
+import {
+  readDashboard,
+  readVariable,
+  writeDashboard,
+  type Dashboard,
+} from '../../lib/dash/model.ts';
 import {
   compileRegex,
   namesIn,
@@ -18,11 +23,13 @@ import { Fault } from '../../parts/empty.tsx';
 import { Ico } from '../../parts/icon.tsx';
 import { Waiting } from '../../parts/waiting.tsx';
 import { useAsk } from '../../state/live.ts';
+import { commitPendingInput, usePendingInput } from '../../state/pending_input.ts';
 import { serverNow, spec } from '../../state/time.ts';
 import { copy, toast } from '../../state/toast.ts';
 import type { Draft } from './draft.ts';
 import { Links } from './edit_looks.tsx';
 import { Area, Check, Field, Select, Text } from './fields.tsx';
+import { parseJson } from './files.ts';
 import { converted } from './open.ts';
 import type { Resolved } from './values.ts';
 
@@ -55,6 +62,7 @@ const SORT_WORDS: Record<Variable['sort'], string> = {
   number: 'numerical, ascending',
   'number-down': 'numerical, descending',
 };
+const NAME_RULE = 'Letters, digits and _; must be unique';
 // As many as Grafana puts into the time shown.
 const AUTO_COUNT = 30;
 const REFRESH = [
@@ -331,13 +339,17 @@ function One({
     re = compileRegex(v.regex),
     options = r?.options[v.name] ?? [],
     fault = r?.faults[v.name];
+  useLayoutEffect(() => setName(v.name), [v.name]);
   useLayoutEffect(() => setQuery(v.query), [v.query]);
+  usePendingInput(name !== v.name || query !== v.query, () =>
+    name !== v.name && bad ? new Error(`Variable name: ${NAME_RULE}`) : put({ name, query }),
+  );
   const list = v.type === 'query' || v.type === 'custom',
     self = namesIn(v.query).includes(v.name),
     odd = v.type === 'query' && query.trim() !== '' && !parseAsk(query);
   return (
     <>
-      <Field label="Name" hint={bad ? 'Letters, digits and _; must be unique' : undefined}>
+      <Field label="Name" hint={bad ? NAME_RULE : undefined}>
         <input
           class="inp mono"
           value={name}
@@ -446,21 +458,23 @@ function One({
   );
 }
 
+function parseDashboard(text: string): Dashboard | Error {
+  try {
+    return readDashboard(parseJson(text));
+  } catch (error) {
+    return error as Error;
+  }
+}
+
 export function EditJson({ draft, onClose }: { draft: Draft; onClose: () => void }) {
-  const [text, setText] = useState(() => JSON.stringify(writeDashboard(draft.d.peek()), null, 2)),
-    [fault, setFault] = useState('');
-  const apply = (): void => {
-    try {
-      const d = readDashboard(JSON.parse(text));
-      if (d instanceof Error) throw d;
-      draft.change(d);
-      setFault('');
-      toast({ kind: 'ok', text: 'The JSON is shown', detail: 'save to keep it, or undo' });
-      onClose();
-    } catch (e) {
-      setFault(messageOf(e));
-    }
-  };
+  const [edited, setEdited] = useState<string | null>(null),
+    text = edited ?? JSON.stringify(writeDashboard(draft.d.value), null, 2),
+    parsed = edited === null ? null : parseDashboard(edited);
+  usePendingInput(parsed !== null, () => {
+    if (parsed instanceof Error) return parsed;
+    if (parsed) draft.change(parsed);
+    return setEdited(null);
+  });
   return (
     <Drawer title="JSON" onClose={onClose}>
       <Field label="The dashboard as it is stored and exported">
@@ -468,21 +482,36 @@ export function EditJson({ draft, onClose }: { draft: Draft; onClose: () => void
           class="inp area mono json"
           value={text}
           spellcheck={false}
-          aria-invalid={fault !== ''}
+          aria-invalid={parsed instanceof Error}
           readOnly={!draft.editing.value}
-          onInput={(e) => setText(e.currentTarget.value)}
+          onInput={(e) => setEdited(e.currentTarget.value)}
         />
       </Field>
-      {fault && (
-        <p class="c-warn small" role="alert">
-          {fault}
+      {parsed instanceof Error && (
+        <p class="c-warn small" role="status">
+          {parsed.message}
         </p>
       )}
       <div class="prow">
         {draft.editing.value && (
-          <button type="button" class="ctl sm primary" onClick={apply}>
-            Apply
-          </button>
+          <>
+            <button
+              type="button"
+              class="ctl sm primary"
+              disabled={edited === null}
+              onClick={commitPendingInput}
+            >
+              Apply
+            </button>
+            <button
+              type="button"
+              class="ctl sm"
+              disabled={edited === null}
+              onClick={() => setEdited(null)}
+            >
+              Revert
+            </button>
+          </>
         )}
         <button type="button" class="ctl sm" onClick={() => void copy(text, 'JSON')}>
           <Ico n="copy" s />

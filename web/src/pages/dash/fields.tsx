@@ -2,6 +2,7 @@
 import type { ComponentChildren } from 'preact';
 import { useLayoutEffect, useState } from 'preact/hooks';
 import { parseNumber } from '../../lib/timespec.ts';
+import { usePendingInput } from '../../state/pending_input.ts';
 
 export const Field = ({
   label,
@@ -115,6 +116,7 @@ export function NumberField({
     if (parseNumber(draft) !== value) setDraft(value === null ? '' : String(value));
   }, [value]);
   const bad = draft.trim() !== '' && parseNumber(draft) == null;
+  usePendingInput(bad, () => new Error(`${label}: enter a number`));
   return (
     <Field label={label}>
       <input

@@ -36,6 +36,7 @@ import { PAGES } from '../../routes.ts';
 import { wantMetrics } from '../../state/catalog.ts';
 import { useKeys } from '../../state/keyboard.ts';
 import { useAsk } from '../../state/live.ts';
+import { commitPendingInput, hasPendingInput } from '../../state/pending_input.ts';
 import { saveFile } from '../../state/save_file.ts';
 import { now, range, spec } from '../../state/time.ts';
 import { pageTitle } from '../../state/title.ts';
@@ -148,9 +149,9 @@ const SIZES: Partial<Record<PanelType, [number, number]>> = {
 function View({ draft, starter: isStarter }: { draft: Draft; starter: boolean }) {
   const d = draft.d.value,
     editing = draft.editing.value,
-    dirty = !isStarter && draft.dirty.value,
+    dirty = !isStarter && (draft.dirty.value || (editing && hasPendingInput.value)),
     may = can('dashboards.write');
-  const [drawer, setDrawer] = useState<Drawer>(null),
+  const [drawer, showDrawer] = useState<Drawer>(null),
     [adding, setAdding] = useState(false),
     [more, setMore] = useState(false),
     [busy, setBusy] = useState(false),
@@ -227,7 +228,11 @@ function View({ draft, starter: isStarter }: { draft: Draft; starter: boolean })
     };
   }, []);
 
+  function setDrawer(next: Drawer): void {
+    if (commitPendingInput()) showDrawer(next);
+  }
   function add(type: PanelType, more: object = {}): void {
+    if (!commitPendingInput()) return;
     const now = draft.d.peek(),
       [w, h] = SIZES[type] ?? [12, 8],
       id = nextId(now),
@@ -243,7 +248,7 @@ function View({ draft, starter: isStarter }: { draft: Draft; starter: boolean })
       ],
     });
     setAdding(false);
-    setDrawer({ kind: 'panel', id });
+    showDrawer({ kind: 'panel', id });
   }
   const failed =
     (what: string) =>
@@ -251,7 +256,7 @@ function View({ draft, starter: isStarter }: { draft: Draft; starter: boolean })
       toast({ kind: 'error', text: what, detail: messageOf(e) });
   const done = (): void => {
     draft.editing.value = false;
-    setDrawer(null);
+    showDrawer(null);
   };
   const saveAs = async (): Promise<void> => {
     const made = await createDashboard(writeDashboard(draft.d.peek()));
@@ -267,7 +272,7 @@ function View({ draft, starter: isStarter }: { draft: Draft; starter: boolean })
     );
   };
   const save = async (version = draft.version.peek()): Promise<void> => {
-    if (busy) return;
+    if (busy || !commitPendingInput()) return;
     if (!draft.id.peek() && draft.d.peek().title === UNNAMED) {
       setNaming('');
       return;
@@ -276,10 +281,11 @@ function View({ draft, starter: isStarter }: { draft: Draft; starter: boolean })
     try {
       if (!draft.id.peek()) await saveAs();
       else {
-        const kept = await saveDashboard(draft.id.peek(), version, writeDashboard(draft.d.peek()));
-        draft.saved(kept.id, kept.version);
+        const sent = draft.d.peek(),
+          kept = await saveDashboard(draft.id.peek(), version, writeDashboard(sent));
+        draft.saved(sent, kept.id, kept.version);
         setConflict(null);
-        done();
+        if (!draft.dirty.peek() && !hasPendingInput.peek()) done();
         toast({ kind: 'ok', text: 'Saved', detail: `version ${kept.version}` });
       }
     } catch (e) {
