@@ -20,7 +20,7 @@ SERVER_TESTS: tuple[Stage, ...] = (
     (("e2e E2E_LOAD=skip",), ("browser-test",)),
 )
 UNIT_BUILD = "unit-build BUILD=release"
-LAST: Stage = (("unit BUILD=release",), ("client-test", "package-test"))
+LAST: Stage = (("unit BUILD=release",), ("client-test",), ("package-test",))
 
 ALREADY_BUILT = ("-o", "release", "-o", "test-deps")
 IDLE_PRIORITY = ("nice", "-n", "19", "chrt", "--idle", "0")

@@ -13,7 +13,12 @@ ifneq ($(filter unit-binary test-objects fuzz-binary build/%,$(MAKECMDGOALS)),)
 test_units = $(call units,$(1),$(2),$(3) $(if $(filter release,$(BUILD)),--out build/dev$(ARCH_SUFFIX) --lines $(UNIT_LINES_dev)))
 TEST_OUT := $(if $(filter release,$(BUILD)),build/dev$(ARCH_SUFFIX),$(OUT))
 ALL_TEST_OBJECTS := $(call test_units,units,$(sort $(shell find tests -name '*_test.cpp')),--by-folder)
-SUPPORT_OBJECTS := $(call test_units,support,$(sort $(wildcard tests/support/*.cpp)))
+# The raft simulation runs millions of events, so it is optimized like the data path.
+SIMULATION := $(sort $(wildcard tests/support/raft_simul*.cpp))
+SIMULATION_OBJECTS := $(call units,simulation,$(SIMULATION))
+$(SIMULATION_OBJECTS): private LEVEL = $(HOT)
+$(SIMULATION_OBJECTS): $(call pch,$(HOT))
+SUPPORT_OBJECTS := $(SIMULATION_OBJECTS) $(call test_units,support,$(filter-out $(SIMULATION),$(sort $(wildcard tests/support/*.cpp))))
 FUZZ_OBJECTS := $(call test_units,fuzz,$(FUZZERS:%=tests/fuzz/%_fuzz.cpp)) $(TEST_OUT)/fuzz_targets.o
 TOP_DIRS := $(foreach dir,$(subst $(comma), ,$(M)),$(firstword $(subst /, ,$(dir))))
 TEST_OBJECTS := $(if $(M),$(foreach dir,$(sort $(TOP_DIRS)),$(or $(filter $(TEST_OUT)/units/$(dir)-%,$(ALL_TEST_OBJECTS)),$(error \
@@ -24,7 +29,7 @@ endif
 .PHONY: unit-binary test-objects
 unit-binary: $(OUT)/$(TEST_NAME)
 test-objects: $(TEST_OBJECTS) $(SUPPORT_OBJECTS)
-$(OUT)/$(TEST_NAME): $(BUILT_LIBRARIES) $(OBJECTS) $(TEST_OBJECTS) $(SUPPORT_OBJECTS) $(OUT)/web.o \
+$(OUT)/$(TEST_NAME): $(BUILT_LIBRARIES) $(OBJECTS) $(SUPPORT_OBJECTS) $(TEST_OBJECTS) $(OUT)/web.o \
   $(if $(TEST_OBJECTS),$(call record,$(OUT)/$(TEST_NAME).inputs,$(LINK) $(OBJECTS) $(TEST_OBJECTS) $(SUPPORT_OBJECTS) $(LDLIBS)))
 	@$(call progress,link $@)
 	@$(COMPILER) -pthread $(if $(filter release,$(BUILD)),,$(LINK_$(BUILD))) $(MOLD) $(GCC_RUNTIME) -Wl,--gc-sections $(LDFLAGS) -o $@ $(filter %.o,$^) $(LDLIBS)

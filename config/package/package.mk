@@ -44,7 +44,7 @@ $(PKG)/belfry: $(PROGRAM_INPUTS) config/package/old_glibc.py config/package/old_
 	@$(call progress,link $@)
 	@$(OLD_GLIBC) $(@D)/glibc
 	@$(CC) -O2 -Wall -fPIC $(HARDENING) -U_FORTIFY_SOURCE -c config/package/old_glibc.c -o $(@D)/old_glibc.o
-	@$(CXX) -pie -nostartfiles -nodefaultlibs -pthread $(RELEASE_LAYOUT) -T $(TEXT_LAYOUT) -o $@.tmp $(call gcc_file,crti.o) $(call gcc_file,crtbeginS.o) \
+	@LC_ALL=C $(CXX) -pie -nostartfiles -nodefaultlibs -pthread $(RELEASE_LAYOUT) -T $(TEXT_LAYOUT) -o $@.tmp $(call gcc_file,crti.o) $(call gcc_file,crtbeginS.o) \
 	  $(@D)/old_glibc.o $(filter %.o,$^) $(filter-out -Wl$(comma)-Bdynamic -lm -ldl,$(LDLIBS)) -lstdc++ -lgcc -lgcc_eh \
 	  -Wl,-Bdynamic -Wl,--as-needed $(addprefix $(@D)/glibc/,libm.so.6 libpthread.so.0 libdl.so.2 libanl.so.1 libc.so.6) \
 	  $(call gcc_file,libc_nonshared.a) $(call gcc_file,$(LOADER_$(ARCH))) $(call gcc_file,crtendS.o) $(call gcc_file,crtn.o)
@@ -55,6 +55,8 @@ $(PKG)/THIRD-PARTY-NOTICES: $(PKG)/belfry config/package/notices.py
 
 ## package: a Debian package, an archive for any Linux since 2018, symbols and checksums in build/package; ARCH=arm64 cross-compiles
 PACKAGE_OPTIMIZE := all
+# $(call level,BEST,FASTEST): the compression level. Packages that are not fully optimized are only for tests.
+level = $(if $(filter all,$(PACKAGE_OPTIMIZE)),$(1),$(2))
 DEB := belfry_$(VERSION)_$(ARCH).deb
 package: package-program
 	@rm -rf $(PKG)/root && $(MAKE) install-files PROGRAM=$(PKG)/belfry DESTDIR=$(PKG)/root PREFIX=/usr
@@ -69,10 +71,10 @@ package: package-program
 	  > $(PKG)/root/DEBIAN/control
 	@chmod -R u=rwX,go=rX,a-s $(PKG)/root $(PKG)/belfry # independent of the umask and of a setgid source directory
 	@rm -f $(PKG)/belfry[_-]*
-	@dpkg-deb --root-owner-group -Zxz --build $(PKG)/root $(PKG)/$(DEB)
+	@dpkg-deb --root-owner-group -Zxz -z$(call level,6,0) --build $(PKG)/root $(PKG)/$(DEB)
 	@tar -C $(PKG) --owner=0 --group=0 -cf - belfry -C root/usr/share/doc/belfry THIRD-PARTY-NOTICES LIBRARIES \
 	  -C ../../../../lib/systemd/system belfry.service | \
-	  zstd -q -19 -T0 -o $(PKG)/$(RELEASE_NAME).tar.zst
+	  zstd -q -$(call level,19,1) -T0 -o $(PKG)/$(RELEASE_NAME).tar.zst
 	@zstd -q -9 $(PKG)/belfry.debug -o $(PKG)/$(RELEASE_NAME).debug.zst && chmod 644 $(PKG)/$(RELEASE_NAME).debug.zst
 	@cp $(PKG)/root/usr/share/doc/belfry/LIBRARIES $(PKG)/$(RELEASE_NAME).libraries.txt
 	@cd $(PKG) && sha256sum $(DEB) $(RELEASE_NAME).* >SHA256SUMS
