@@ -68,6 +68,7 @@ COMPILE_FLAGS = -std=c++23 -pthread -pipe -ffp-contract=off $(ASSERTIONS) \
   $(FLAGS_$(BUILD)) $(FLAGS_$(BUILD)_$(FAMILY)) $(LEVEL) $(WARNINGS) $(WARNINGS_$(FAMILY)) $(INCLUDES) $(CPPFLAGS) $(CXXFLAGS)
 
 # The linker script puts each namespace's code together, so an idle server maps fewer pages of it.
+# ld matches its patterns much more slowly in a UTF-8 locale, so links set LC_ALL=C.
 TEXT_LAYOUT := $(OUT)/text_layout.ld
 RELEASE_LAYOUT := $(FULL_RELRO) -Wl,--gc-sections,--sort-section=name,--build-id
 STATIC_RUNTIME := -static-libstdc++ -static-libgcc $(if $(filter amd64,$(ARCH)),-Wl$(comma)-z$(comma)pack-relative-relocs)
@@ -111,16 +112,15 @@ clean:
 	@rm -rf $(foreach tree,dev release package,build/$(tree) build/$(tree)-a??64) $(addprefix build/,asan tsan package-test lint test) web/dist
 
 # ------------------------------------------------------------------ objects
-# ROOMS="base queue": compile only these folders or files of src, for tests that need no more
-SOURCES := $(sort $(shell find $(if $(ROOMS),$(ROOMS:%=src/%),src) -name '*.cpp'))
+SOURCES := $(sort $(shell find src -name '*.cpp'))
 # Units are planned only for goals that compile, because the planner needs Python, which `deps` installs.
 COMPILING := $(filter binary %-binary %-objects build/%,$(MAKECMDGOALS))
 # $(call units,KIND,FILES,OPTIONS): writes the units and returns their objects
 units = $(if $(COMPILING),$(shell python3 -B config/build/units.py --out $(OUT) --lines $(UNIT_LINES) $(3) $(1) $(2))$(if \
   $(filter 0,$(.SHELLSTATUS)),,$(error config/build/units.py failed)))
 INNER_OBJECTS := $(if $(INNER_SOURCES),$(call units,inner,$(filter $(INNER_SOURCES),$(SOURCES))))
-HOT_OBJECTS := $(INNER_OBJECTS) $(call units,hot$(if $(ROOMS),-rooms),$(filter-out $(COLD_SOURCES) $(INNER_SOURCES),$(SOURCES)))
-COLD_OBJECTS := $(call units,cold$(if $(IS_OPTIMIZED),-optimized)$(if $(ROOMS),-rooms),$(filter-out $(INNER_SOURCES),$(filter $(COLD_SOURCES),$(SOURCES))))
+HOT_OBJECTS := $(INNER_OBJECTS) $(call units,hot,$(filter-out $(COLD_SOURCES) $(INNER_SOURCES),$(SOURCES)))
+COLD_OBJECTS := $(call units,cold$(if $(IS_OPTIMIZED),-optimized),$(filter-out $(INNER_SOURCES),$(filter $(COLD_SOURCES),$(SOURCES))))
 # The linker keeps the first copy of an inline function, and that has to be the optimized one.
 OBJECTS := $(HOT_OBJECTS) $(COLD_OBJECTS) $(OUT)/embedded.o
 
@@ -175,7 +175,7 @@ $(TEXT_LAYOUT): config/build/text_layout.sh $(OBJECTS)
 PROGRAM_INPUTS := $(BUILT_LIBRARIES) $(OUT)/web.o $(OBJECTS) $(OUT)/main.o $(TEXT_LAYOUT)
 $(BIN): $(PROGRAM_INPUTS) $(call record,$(BIN).inputs,$(LINK) $(OBJECTS) $(LDLIBS))
 	@$(call progress,link $@)
-	@$(LINK) $(if $(filter release,$(BUILD)),-T $(TEXT_LAYOUT)) -o $@.tmp $(filter %.o,$^) $(LDLIBS)
+	@LC_ALL=C $(LINK) $(if $(filter release,$(BUILD)),-T $(TEXT_LAYOUT)) -o $@.tmp $(filter %.o,$^) $(LDLIBS)
 	@$(if $(and $(IS_STATIC),$(filter release,$(BUILD))),$(split_symbols),mv $@.tmp $@)
 
 ## compile_commands.json: the compilation database for editors, one entry per source file; every build refreshes it

@@ -4,6 +4,12 @@ import re
 import subprocess
 from pathlib import Path
 
+# Code that starts threads, or guards what they share
+THREAD_PRIMITIVE = (
+    "std::(j?thread|async|atomic|[a-z_]*mutex|[a-z]+_lock|lock_guard|condition_variable|call_once|latch|barrier)"
+    "|thread_local|pthread_|uv_async_|BoundedQueue|EventFlag|Periodic"
+)
+
 
 def changed_files(base: str) -> list[Path]:
     commands = (["git", "diff", "--name-only", base], ["git", "ls-files", "--others", "--exclude-standard"])
@@ -15,6 +21,18 @@ def test_folders(changed: list[Path]) -> list[str]:
     folders = {path.parts[1] for path in Path("tests").glob("*/**/*_test.cpp")}
     inner = ["_".join(path.parts[1:]) for path in changed if path.parts[0] in ("src", "tests")]
     return sorted(folder for folder in folders if any(path.startswith(folder + "_") for path in inner))
+
+
+def using_threads(changed: list[Path], base: str) -> list[Path]:
+    """Before or after the change. A header and its source file count as one, because the header declares the mutex."""
+    found: set[Path] = set()
+    for version in ("--untracked", base):
+        command = ["git", "grep", "-lE", "-e", THREAD_PRIMITIVE, version, "--", "*.h", "*.cpp"]
+        grep = subprocess.run(command, stdout=subprocess.PIPE, text=True)
+        if grep.returncode != 1:  # no match
+            grep.check_returncode()
+        found |= {Path(name.removeprefix(f"{base}:")).with_suffix("") for name in grep.stdout.splitlines()}
+    return [path for path in changed if path.with_suffix("") in found]
 
 
 def fuzzers(changed: list[Path]) -> list[str]:
@@ -30,11 +48,13 @@ def fuzzers(changed: list[Path]) -> list[str]:
 
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("what", choices=("folders", "fuzzers"))
+    parser.add_argument("what", choices=("folders", "threaded-folders", "fuzzers"))
     parser.add_argument("since", metavar="COMMIT")
     args = parser.parse_args()
     changed = [path for path in changed_files(args.since) if path.suffix in (".h", ".cpp")]
-    print(",".join(test_folders(changed)) if args.what == "folders" else " ".join(fuzzers(changed)))
+    if args.what == "threaded-folders":
+        changed = using_threads(changed, args.since)
+    print(" ".join(fuzzers(changed)) if args.what == "fuzzers" else ",".join(test_folders(changed)))
 
 
 if __name__ == "__main__":

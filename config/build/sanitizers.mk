@@ -14,18 +14,11 @@ stress: tsan-load
 	@BELFRY=build/release/belfry python3 tests/e2e/run.py crash_test alarms_crash_test --crash-rounds 100
 
 ## asan-unit, tsan-unit: the unit tests under a sanitizer; M and T as for unit
-## tsan-rooms: the unit tests of the folders whose objects are shared between threads, under ThreadSanitizer
-## tsan-services: the same for the folders that need the whole program
-.PHONY: asan-unit tsan-unit tsan-rooms tsan-services
+.PHONY: asan-unit tsan-unit
 asan-unit:
 	@$(LARGE_STACK) $(MAKE) unit BUILD=asan
 tsan-unit:
 	@$(MAKE) unit BUILD=tsan
-tsan-rooms:
-	@$(MAKE) tsan-unit M=cluster_links,consumer,http,journal,queue,raft,store ROOMS="base cluster/links codec consumer http journal kafka model net \
-	  queue raft schema store table ingest/traces/tail_sampler.cpp"
-tsan-services:
-	@$(MAKE) tsan-unit M=alarm,capture,fleet,notify,shard
 
 ## asan-load, tsan-load: concurrent clients on every API, against one node and against three with failovers; LOAD_SECONDS=45
 .PHONY: asan-load tsan-load
@@ -45,12 +38,16 @@ $(OUT)/fuzzer: $(BUILT_LIBRARIES) $(OBJECTS) $(FUZZ_OBJECTS) $(SUPPORT_OBJECTS) 
 	@$(call progress,link $@)
 	@$(LINK) -fsanitize=fuzzer -o $@ $(filter %.o,$^) $(LDLIBS)
 
-## sanitize-changes: the unit tests and fuzzers of the code that changed since SINCE=commit (HEAD), under ASan and UBSan
+## sanitize-changes: the unit tests and fuzzers of the code that changed since SINCE=commit (HEAD), under ASan, UBSan and TSan
 .PHONY: sanitize-changes sanitize-changes-build
 changed = $$(python3 -B config/build/changed_code.py $(1) $(or $(SINCE),HEAD))
+# $(call if_changed,WHAT,COMMAND): runs the command with the names in $$names, unless there are none
+if_changed = names=$(call changed,$(1)) && { [ -z "$$names" ] || $(2); }
 sanitize-changes-build: dev-deps
-	@folders=$(call changed,folders) && { [ -z "$$folders" ] || $(MAKE) unit-build BUILD=asan M=$$folders; }
-	@+fuzzers=$(call changed,fuzzers) && { [ -z "$$fuzzers" ] || $(call build,asan,fuzz-binary); }
+	@+$(call if_changed,folders,$(MAKE) unit-build BUILD=asan M=$$names)
+	@+$(call if_changed,fuzzers,$(call build,asan,fuzz-binary))
+	@+$(call if_changed,threaded-folders,$(MAKE) unit-build BUILD=tsan M=$$names)
 sanitize-changes:
-	@folders=$(call changed,folders) && { [ -z "$$folders" ] || $(MAKE) asan-unit M=$$folders $(call report,7-asan); }
-	@fuzzers=$(call changed,fuzzers) && { [ -z "$$fuzzers" ] || $(MAKE) fuzz S=3 F="$$fuzzers" $(call report,7-fuzz); }
+	@+$(call if_changed,folders,$(MAKE) asan-unit M=$$names $(call report,7-asan))
+	@+$(call if_changed,fuzzers,$(MAKE) fuzz S=3 F="$$names" $(call report,7-fuzz))
+	@+$(call if_changed,threaded-folders,$(MAKE) tsan-unit M=$$names $(call report,7-tsan))

@@ -30,7 +30,6 @@ def folders(names: str) -> tuple[str, ...]:
 
 # In order of priority
 SUITES = (
-    Suite("tsan-rooms", 12, folders("base/ cluster/links consumer/ http/ journal/ net/ queue/ raft/ store/")),
     Suite("test-image BELFRY=build/release/belfry", 6, ("config/package/", "tests/e2e/container_")),
     Suite(
         "test-systemd",
@@ -43,7 +42,7 @@ SUITES = (
         "test-kubernetes", 20, ("config/helm/", *folders("ingest/kubernetes/ app/operator/"), "tests/e2e/kubernetes_")
     ),
     Suite("runbook-test", 25, (*folders("catalog/ cluster/ datapath/ raft/"), "tests/e2e/cluster_")),
-    Suite("tsan-services", 35, folders("alarm/ capture/ fleet/ notify/ shard/")),
+    Suite("tsan-unit tsan-load", 45, ("src/",)),
     Suite("check", 40, ("src/",)),
     Suite("fuzz S=10", 30, (*folders("codec/ ingest/ capture/protocol/ query/"), "tests/fuzz/")),
     Suite("clients", 45, (*folders("kafka/ notify/ ingest/ api/"), "tests/clients/")),
