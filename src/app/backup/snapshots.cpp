@@ -109,9 +109,10 @@ Result<std::vector<Snapshots::Entry>> Snapshots::list() const {
     for (const std::string& name : TRY(parts_.files.list(parts_.directory))) {
         if (!is_snapshot_name(name)) continue;
         const std::string path = parts_.directory + "/" + name;
-        Result<uint64_t> bytes = snapshot_bytes(parts_.files, path);
+        Result<uint64_t> measured = snapshot_bytes(parts_.files, path);
         if (!parts_.files.exists(path)) continue;  // deleted meanwhile
-        out.push_back({.name = name, .bytes = TRY(std::move(bytes))});
+        const uint64_t bytes = TRY(std::move(measured));
+        out.push_back({.name = name, .bytes = bytes});
     }
     return out;
 }
