@@ -45,7 +45,6 @@ import { go, guard, href, param, place, setParams } from '../../state/url.ts';
 import { Board } from './board.tsx';
 import { Conflict } from './conflict.tsx';
 import { Draft } from './draft.ts';
-import { EditAbout, EditJson, EditVariables } from './edit_vars.tsx';
 import { anchor } from './link.ts';
 import { converted } from './open.ts';
 import { printPage } from './print.ts';
@@ -55,7 +54,11 @@ import { useValues } from './values.ts';
 import { VariableBar } from './var_bar.tsx';
 import { enterWall, leaveWall, onWall, useWall } from './wall.ts';
 
-const EditPanel = later(() => import('./edit_panel.tsx'));
+const drawers = () => import('./edit_vars.tsx'),
+  EditPanel = later(() => import('./edit_panel.tsx')),
+  EditAbout = later(async () => ({ default: (await drawers()).EditAbout })),
+  EditVariables = later(async () => ({ default: (await drawers()).EditVariables })),
+  EditJson = later(async () => ({ default: (await drawers()).EditJson }));
 
 const NEW = 'new',
   UNNAMED = 'New dashboard',
