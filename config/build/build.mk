@@ -154,7 +154,8 @@ $(call pch,%): src/base/std.h $(SETTINGS)
 
 # Warnings are errors only with WERROR=1, which .ci/run and make check set: a newer compiler must not fail a user's build.
 # Without WERROR, a release skips the analyses behind the warnings. For arm64, g++ 12 takes std::optional for uninitialized.
-ERRORS := -Werror $(if $(filter arm64-gcc,$(ARCH)-$(FAMILY)),-Wno-maybe-uninitialized)
+# With ThreadSanitizer, clang cannot always unroll the loops that libstdc++ asks it to.
+ERRORS := -Werror $(if $(filter arm64-gcc,$(ARCH)-$(FAMILY)),-Wno-maybe-uninitialized) $(if $(filter tsan,$(BUILD)),-Wno-pass-failed)
 CHECKED_FLAGS = $(if $(WERROR),$(COMPILE_FLAGS) $(ERRORS),$(if $(filter release,$(BUILD)),$(filter-out $(WARNINGS),$(COMPILE_FLAGS)) -w,$(COMPILE_FLAGS)))
 # Where memory allows, g++ collects its garbage less often.
 TUNING_gcc := $(if $(COMPILING),$(if $(shell bash config/build/jobs.sh --spare),--param ggc-min-heapsize=1048576))
